@@ -47,6 +47,10 @@ type base struct {
 	// began is when the history began.
 	began  time.Time
 	report report.Reporter
+
+	pace *pace
+	limit
+	phase
 }
 
 // position returns the latest reading of the group's position, or nil.

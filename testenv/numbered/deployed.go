@@ -43,7 +43,7 @@ func openDeployed(env *testenv.Env, broker *testenv.Broker, input deployed.Spec)
 		Name: input.Name, Encode: input.Form.Encode, Decode: input.Form.Decode,
 		ExactlyOnce: input.ExactlyOnce, Repeats: !input.ExactlyOnce, Ordered: input.Ordered, AnyOrder: !input.Ordered,
 	})
-	t.form.Decode = t.values.decode
+	t.form.Decode = t.decode
 	t.backend = backendOf(input.Store(""), input.Partitions)
 	const noMessage = "0"
 	t.begin(noMessage)
@@ -69,22 +69,22 @@ func (d *deployedTopic) PartitionOf(id history.ID) int {
 func (d *deployedTopic) Watch(group string) {
 	d.report.T.Helper()
 	if d.backend.kind != 0 && group != "" {
-		defer d.supply.pauseFeed()()
+		defer d.pauseFeed()()
 		d.Group = group
 		d.groupName = group
 		d.backend = backendOf(d.input.Store(group), d.input.Partitions)
 		d.owners.Record.NoteTopic(d.name, group)
-		d.owners.Programs.AtExit(d.eviction.evictDead)
+		d.owners.Programs.AtExit(d.evictDead)
 		d.phase.used.Store(true)
 	}
 	d.spec.OwnOffsets = d.groupName == ""
-	d.group.watchGroup()
+	d.watchGroup()
 }
 
 func (d *deployedTopic) Pause(limit time.Duration) {
 	d.report.T.Helper()
 	d.supply.isFeedPaused.Store(true)
-	d.waiter.await(d.scaled(limit), func() bool { return d.supply.feeders.Load() == 0 })
+	d.await(d.scaled(limit), func() bool { return d.supply.feeders.Load() == 0 })
 }
 
 func (d *deployedTopic) Resume() { d.supply.isFeedPaused.Store(false) }
@@ -96,7 +96,7 @@ func (d *deployedTopic) Supply(n int) {
 	d.supply.feeders.Add(1)
 	d.env.Go(func(ctx context.Context) {
 		defer d.supply.feeders.Add(-1)
-		_ = d.supply.appendBurst(ctx, n) // The checks rely on what is stored.
+		_ = d.appendBurst(ctx, n) // The checks rely on what is stored.
 	})
 }
 
@@ -131,7 +131,7 @@ func (d *deployedTopic) CountReached(after history.ID) int {
 	return len(reached)
 }
 
-func (d *deployedTopic) WatchCommits() time.Duration { return d.aiming.watchCommits(d.env.Context()) }
+func (d *deployedTopic) WatchCommits() time.Duration { return d.watchCommits(d.env.Context()) }
 
 func (d *deployedTopic) AwaitNew(limit time.Duration) error {
 	d.report.T.Helper()
@@ -147,11 +147,11 @@ func (d *deployedTopic) AwaitNew(limit time.Duration) error {
 
 func (d *deployedTopic) AwaitAll(limit time.Duration) {
 	d.report.T.Helper()
-	d.due = d.reader.appendAndRead(d.reader.messages.Read)
+	d.due = d.appendAndRead(d.reference.Read)
 	if d.due == nil {
 		return
 	}
-	d.excuses.release(check.ReferenceWorks, byInput, idsOf(d.due.Query(check.LostByBroker)))
+	d.release(check.ReferenceWorks, byInput, idsOf(d.due.Query(check.LostByBroker)))
 	d.awaitBacklog(history.ID(d.history.Len()), limit, func() bool { return len(d.due.Glance(check.ConsumerComplete).Violations) == 0 })
 	d.overdue = d.due.Evaluate(check.ConsumerComplete)
 }
@@ -163,7 +163,7 @@ func (d *deployedTopic) awaitBacklog(latest history.ID, limit time.Duration, hol
 	began := time.Now()
 	patience := poll.In(limit)
 	for results := 0; !holds() && !patience.HasPassed() && poll.Since(began) < backlogFactor*limit && d.env.Context().Err() == nil; {
-		d.waiter.await(min(time.Second, limit), holds)
+		d.await(min(time.Second, limit), holds)
 		former := results
 		results = d.countResults(latest)
 		if results > former {
@@ -199,7 +199,7 @@ func (d *deployedTopic) Require(explain func(lost []history.ID, err error) error
 		return
 	}
 	d.results.requireResults()
-	d.excuses.countReleased()
+	d.countReleased()
 	c := check.ConsumerComplete.Saying("every accepted message is in the output")
 	c.Heading = "missing"
 	result := d.due.Evaluate(c)
@@ -210,7 +210,7 @@ func (d *deployedTopic) Require(explain func(lost []history.ID, err error) error
 	switch {
 	case len(result.Violations) > 0:
 		c.Symptom = evidence.Loss
-		err := d.shortfall.describeLoss(&result)
+		err := d.describeLoss(&result)
 		d.report.ConcludeWithResult(c, &result, explain(idsOf(result.Violations), err))
 	case len(late.Violations) > 0:
 		c.Symptom = evidence.Stall
@@ -219,10 +219,10 @@ func (d *deployedTopic) Require(explain func(lost []history.ID, err error) error
 		d.report.ConcludeWithResult(c, &result, nil)
 	}
 	if d.spec.ExactlyOnce {
-		d.blame.judgeWith(d.due, handledOnce(), d.blame.signsOfRepeat)
+		d.judgeWith(d.due, handledOnce(), d.signsOfRepeat)
 	}
 	if d.spec.Ordered {
-		d.sequence.judgeOrder(d.due, check.ConsumerOrder, "if the service promises no order, leave out -ordered")
+		d.judgeOrder(d.due, check.ConsumerOrder, "if the service promises no order, leave out -ordered")
 	}
 }
 

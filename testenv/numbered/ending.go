@@ -9,30 +9,30 @@ import (
 // judgeAtEnd checks the clients that no call of the case has checked since the last fault.
 func (t *Topic) judgeAtEnd() {
 	t.report.T.Helper()
-	t.limit.rejectExcess()
+	t.rejectExcess()
 	if t.phase.used.Load() && !t.phase.hasCheckedConsumer && !t.phase.hasCheckedProducer {
 		t.owners.Reject("the messages of %q were never checked: end the case with RequireHandled or RequireStored", t.Name)
 	}
 	t.results.reviewResults()
 	consumes := (t.phase.consumerIsDue || !t.phase.hasCheckedConsumer) && t.history.Query(hasDeliveries)
-	hasReturned := t.producer.mustResume() && !t.isInstanceAway() // No check could cover the instance during its fault.
+	hasReturned := t.mustResume() && !t.isInstanceAway() // No check could cover the instance during its fault.
 	produces := (t.phase.producerIsDue || hasReturned) && t.producer.sends.read().queued > 0
 	t.phase.isEnding = true
 	active := cmp.Or(t.owners.Faults.Unhealed(), t.owners.Faults.Blocker())
 	switch {
-	case consumes && t.phase.isReadOnly():
+	case consumes && t.isReadOnly():
 		t.owners.Judge.NotChecked(check.ConsumerResumes.ID, t.phase.preventsWrites.LeftActive())
-	case !consumes && produces && active != nil && t.producer.stopsProducer(active):
+	case !consumes && produces && active != nil && t.stopsProducer(active):
 		t.owners.Judge.NotChecked(check.ProducerResumes.ID, active.LeftActive())
 	case consumes:
-		t.consumer.requireRunningConsumer()
+		t.requireRunningConsumer()
 		t.requireHandled(allowance{limit: t.implicitBudget()})
 	case produces:
-		if t.producer.mustResume() {
-			t.producer.requireResumption()
+		if t.mustResume() {
+			t.requireResumption()
 		}
-		if topic := t.reader.appendAndRead(t.reader.messages.Read); topic != nil {
-			t.storage.requireSentStored(topic)
+		if topic := t.appendAndRead(t.reference.Read); topic != nil {
+			t.requireSentStored(topic)
 		}
 	}
 }

@@ -20,9 +20,9 @@ const (
 // beforeFault prepares the topic for a fault. It appends nothing, because a bug may need a quiet topic or an old commit.
 func (t *Topic) beforeFault(next lifecycle.Fault) (finish func()) {
 	t.report.T.Helper()
-	t.limit.rejectExcess()
+	t.rejectExcess()
 	t.results.reviewResults()
-	t.poison.rejectPoisonMistakes()
+	t.rejectPoisonMistakes()
 	if next.RestartsClient {
 		t.prepareRestart()
 	}
@@ -50,9 +50,9 @@ func (t *Topic) noteStateBefore(next lifecycle.Fault) {
 		t.pace.freezeBatchSize()
 	}
 	t.prepareInstance(next)
-	t.instances.prepareTakeover(next)
+	t.prepareTakeover(next)
 	if t.supply.appended && next.OfBroker && !t.owners.Faults.AnyActive() {
-		t.reader.backlog, t.reader.backlogErr = t.reader.readWithoutAppending(bestEffortLimit)
+		t.reader.backlog, t.reader.backlogErr = t.readWithoutAppending(bestEffortLimit)
 		if t.reader.backlogErr == nil && countStored(t.reader.backlog, isUnhandled) == 0 {
 			t.reader.backlog = nil
 		}
@@ -65,11 +65,11 @@ func (t *Topic) noteStateBefore(next lifecycle.Fault) {
 	t.deployments.isCalm.Store(isCalm && next.RestartsClient)
 	t.unflushed.canReceive.Store(t.owners.Faults.AllowWork())
 	if isCalm {
-		t.commits.noteConfirmed(next)
-		t.commits.noteFloor()
+		t.noteConfirmed(next)
+		t.noteFloor()
 	}
 	if !next.OfLinks && !next.OfClient {
-		t.reader.messages.isAtRisk.Store(true)
+		t.reference.isAtRisk.Store(true)
 	}
 	if t.mayUndoCommits(next) {
 		t.history.Append(history.Event{Kind: history.CommitsAtRisk})
@@ -84,34 +84,34 @@ func (t *Topic) noteStateBefore(next lifecycle.Fault) {
 // prepareFirstFault ensures that the clients are running. It returns the wait for the consumer's commit, or nil.
 func (t *Topic) prepareFirstFault() (awaitCommit func()) {
 	t.report.T.Helper()
-	t.producer.prepareProducer()
+	t.prepareProducer()
 	if t.supply.feeding {
-		t.consumer.awaitConsumer()
+		t.awaitConsumer()
 	}
 	if t.history.Len() == 0 && !t.phase.used.Load() {
 		return nil
 	}
 	asOf := t.history.Now()
-	topic, err := t.reader.readWithoutAppending(bestEffortLimit)
+	topic, err := t.readWithoutAppending(bestEffortLimit)
 	if err != nil {
 		return nil // The checks read the topic again.
 	}
 	t.removals.storedAtFault = topic.Census
-	t.phantoms.rejectUnknownHandled(topic)
+	t.rejectUnknownHandled(topic)
 	if t.history.AcknowledgedSends() > 0 {
-		t.phantoms.rejectUnknownStored(topic)
+		t.rejectUnknownStored(topic)
 	}
 	if t.supply.appended {
-		t.removals.releaseRemovedInSetUp(check.Peek(t.history, asOf, topic.Read.Partitions))
+		t.releaseRemovedInSetUp(check.Peek(t.history, asOf, topic.Read.Partitions))
 	}
 	if !t.history.Query(hasDeliveries) {
 		return nil
 	}
-	t.group.noteSubscriptionType()
+	t.noteSubscriptionType()
 	if t.supply.feeding {
-		t.excuses.excuseMessagesBeforeStart(topic)
+		t.excuseMessagesBeforeStart(topic)
 	}
-	return t.commits.expectFirstCommit(topic)
+	return t.expectFirstCommit(topic)
 }
 
 // prepareInstance records which instances are at work when a fault begins.
@@ -120,8 +120,8 @@ func (t *Topic) prepareInstance(next lifecycle.Fault) {
 	if next.AddsInstance {
 		t.prepareScaleOut()
 	}
-	t.instances.prepareAbsence(next)
-	t.instances.noteMembers()
+	t.prepareAbsence(next)
+	t.noteMembers()
 	t.producer.producers.noteFault()
 }
 
@@ -133,8 +133,8 @@ func (t *Topic) prepareScaleOut() {
 	case t.phase.consumerIsDue && t.history.Query(hasDeliveries):
 		t.env.Note("the new instance waits for the recovery from the earlier fault")
 		t.requireHandledBeforeRestart()
-	case t.producer.mustResume():
-		t.producer.requireResumption()
+	case t.mustResume():
+		t.requireResumption()
 	}
 }
 
@@ -143,19 +143,19 @@ func (t *Topic) prepareRestart() {
 	t.report.T.Helper()
 	hasConsumer := func() bool { return t.history.Query(hasDeliveries) }
 	if t.supply.feeding || t.supply.appended {
-		t.waiter.await(t.scaled(startLimit), hasConsumer)
+		t.await(t.scaled(startLimit), hasConsumer)
 	}
 	switch {
 	case !t.owners.Faults.AllowWork() || t.owners.Judge.HasFailures():
 	case t.phase.consumerIsDue && hasConsumer():
 		t.env.Note("the restart waits for the recovery from the earlier fault")
 		t.requireHandledBeforeRestart()
-	case t.phase.producerIsDue && t.producer.mustResume():
-		t.producer.requireResumption()
+	case t.phase.producerIsDue && t.mustResume():
+		t.requireResumption()
 	}
 	if t.spec.CommitsAtClose && hasConsumer() && t.owners.Faults.AllowWork() {
-		if topic := t.reader.readNow(); topic != nil {
-			t.commits.handledAtStop = t.commits.onlyHandled(topic)
+		if topic := t.readNow(); topic != nil {
+			t.commits.handledAtStop = t.onlyHandled(topic)
 		}
 	}
 }

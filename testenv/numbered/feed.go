@@ -22,17 +22,12 @@ func (t *Topic) Feed() {
 	if !t.supply.feeding {
 		t.supply.feeding = true
 		t.noteWrite("feeds %q from now on")
-		t.env.Go(t.supply.feed)
+		t.env.Go(t.feed)
 	}
 }
 
 // supply gives the consumer messages.
 type supply struct {
-	*base
-	pace   *pace
-	waiter *waiter
-	reader *reader
-
 	// feeding and appended say that the case has called Feed and Append.
 	feeding, appended bool
 	// feeders counts the feed's appends in progress.
@@ -43,27 +38,27 @@ type supply struct {
 }
 
 // beQuiet pauses the feed for at most d, because the consumer may be waiting for a full batch.
-func (s *supply) beQuiet(d time.Duration) { s.quietUntil.Store(new(time.Now().Add(d))) }
+func (fd *feeder) beQuiet(d time.Duration) { fd.quietUntil.Store(new(time.Now().Add(d))) }
 
-func (s *supply) endQuiet() { s.quietUntil.Store(nil) }
+func (fd *feeder) endQuiet() { fd.quietUntil.Store(nil) }
 
-func (s *supply) isPaused() bool {
-	until := s.quietUntil.Load()
-	return s.isFeedPaused.Load() || s.owners.Judge.WantsQuiet() || until != nil && time.Now().Before(*until)
+func (fd *feeder) isPaused() bool {
+	until := fd.quietUntil.Load()
+	return fd.isFeedPaused.Load() || fd.owners.Judge.WantsQuiet() || until != nil && time.Now().Before(*until)
 }
 
-func (s *supply) feed(ctx context.Context) {
+func (fd *feeder) feed(ctx context.Context) {
 	var feeders sync.WaitGroup
-	for p := range s.reader.messages.Partitions() {
+	for p := range fd.reference.Partitions() {
 		feeders.Go(func() {
-			for ; ctx.Err() == nil; poll.Sleep(ctx, s.pace.interval()) {
-				s.feeders.Add(1)
-				if !s.isPaused() && s.pace.wants(p, time.Now()) {
+			for ; ctx.Err() == nil; poll.Sleep(ctx, fd.pace.interval()) {
+				fd.feeders.Add(1)
+				if !fd.isPaused() && fd.pace.wants(p, time.Now()) {
 					// The broker may be down, so the checks rely on what is stored. pacedStore keeps the error for
 					// awaitConsumer.
-					_ = s.reader.messages.AppendTo(s.env.Context(), p, s.reader.messages.Issue(history.Reference, 1))
+					_ = fd.reference.AppendTo(fd.env.Context(), p, fd.reference.Issue(history.Reference, 1))
 				}
-				s.feeders.Add(-1)
+				fd.feeders.Add(-1)
 			}
 		})
 	}
@@ -71,35 +66,34 @@ func (s *supply) feed(ctx context.Context) {
 }
 
 // startFeed feeds the topic until stop is called, unless Feed does so already.
-func (s *supply) startFeed() (stop func()) {
-	ctx, stop := context.WithCancel(s.env.Context())
-	if !s.feeding {
-		s.env.Go(func(context.Context) { s.feed(ctx) })
+func (fd *feeder) startFeed() (stop func()) {
+	ctx, stop := context.WithCancel(fd.env.Context())
+	if !fd.feeding {
+		fd.env.Go(func(context.Context) { fd.feed(ctx) })
 	}
 	return stop
 }
 
 // feedFor watches the consumer for a time, during which the topic is fed.
-func (s *supply) feedFor(d time.Duration) {
-	s.report.T.Helper()
-	s.env.Note("the consumer is watched for %v, while the reference client feeds %q", d, s.name)
-	defer s.startFeed()()
-	poll.Sleep(s.env.Context(), d)
+func (fd *feeder) feedFor(d time.Duration) {
+	fd.report.T.Helper()
+	fd.env.Note("the consumer is watched for %v, while the reference client feeds %q", d, fd.name)
+	defer fd.startFeed()()
+	poll.Sleep(fd.env.Context(), d)
 }
 
 // pauseFeed returns once the feed's appends have ended.
-func (s *supply) pauseFeed() (resume func()) {
-	s.report.T.Helper()
-	s.isFeedPaused.Store(true)
-	s.waiter.await(s.scaled(bestEffortLimit), func() bool { return s.feeders.Load() == 0 })
-	return func() { s.isFeedPaused.Store(false) }
+func (fd *feeder) pauseFeed() (resume func()) {
+	fd.report.T.Helper()
+	fd.isFeedPaused.Store(true)
+	fd.await(fd.scaled(bestEffortLimit), func() bool { return fd.feeders.Load() == 0 })
+	return func() { fd.isFeedPaused.Store(false) }
 }
 
 // pacedStore is a store that reports each append to the topic's pace.
 type pacedStore struct {
 	store.Topic
 	*base
-	pace    *pace
 	appends *appendLog
 }
 
@@ -128,7 +122,15 @@ func (s pacedStore) appendNotingOffsets(ctx context.Context, partition int, numb
 }
 
 // appendBurst appends n messages to each partition.
-func (s *supply) appendBurst(ctx context.Context, n int) error {
-	_, err := s.reader.messages.AppendToAll(ctx, n)
+func (fd *feeder) appendBurst(ctx context.Context, n int) error {
+	_, err := fd.reference.AppendToAll(ctx, n)
 	return err
+}
+
+// feeder is the first step of a topic. It writes the messages, reads them back, and has the loop in which all waits run.
+type feeder struct {
+	*base
+	supply
+	reader
+	waiter
 }

@@ -61,7 +61,7 @@ func (t *Topic) requireHandled(a allowance) {
 		return
 	}
 	t.results.requireResults()
-	defer t.reader.takeWitness()()
+	defer t.takeWitness()()
 	r.topic = t.judgeHandling(r, a.limit)
 	if !r.canWork || t.owners.Judge.HasFailures() {
 		return
@@ -73,8 +73,8 @@ func (t *Topic) requireHandled(a allowance) {
 
 func (t *Topic) beginConsumerCheck() {
 	t.report.T.Helper()
-	t.limit.rejectExcess()
-	t.phase.rejectIdleMember()
+	t.rejectExcess()
+	t.rejectIdleMember()
 	t.phase.hasCheckedConsumer = true
 	t.owners.Judge.SkipGroup(t.Group)
 	t.owners.Judge.AwaitMeeting()
@@ -84,10 +84,10 @@ func (t *Topic) beginConsumerCheck() {
 func (t *Topic) supplyConsumer(limit time.Duration) *check.Topic {
 	t.report.T.Helper()
 	if t.supply.feeding && !t.phase.hasFault {
-		t.waiter.await(limit, func() bool { return t.pace.firstUnreached() < 0 })
-		t.excuses.excuseMessagesBeforeStart(t.reader.readNow())
+		t.await(limit, func() bool { return t.pace.firstUnreached() < 0 })
+		t.excuseMessagesBeforeStart(t.readNow())
 	}
-	return t.reader.readForConsumer()
+	return t.readForConsumer()
 }
 
 // recovery is the outcome of the waits for a consumer.
@@ -103,15 +103,15 @@ type recovery struct {
 // awaitRecovery waits for the consumer to handle the required messages, and then watches it.
 func (t *Topic) awaitRecovery(required *check.Topic, a allowance) recovery {
 	t.report.T.Helper()
-	took, isComplete := t.consumer.awaitHandled(required, a)
-	r := recovery{topic: required, canWork: t.phase.canWork()}
+	took, isComplete := t.awaitHandled(required, a)
+	r := recovery{topic: required, canWork: t.canWork()}
 	t.phase.consumerIsDue = !r.canWork || t.isInstanceAway()
 	if !isComplete {
 		return r
 	}
 	t.results.recordRecovery(took, a.limit)
-	t.instances.requireReturns(a.limit)
-	if t.phase.isReadOnly() {
+	t.requireReturns(a.limit)
+	if t.isReadOnly() {
 		poll.Sleep(t.env.Context(), t.spec.WatchFor)
 		return r
 	}
@@ -123,39 +123,39 @@ func (t *Topic) awaitRecovery(required *check.Topic, a allowance) recovery {
 // is nil if it has failed, and the outcome of the wait for commits.
 func (t *Topic) watchConsumer(a allowance, canCommit bool) (_ *check.Topic, owed *debt) {
 	t.report.T.Helper()
-	if t.producer.mustResume() {
-		t.producer.requireResumption()
+	if t.mustResume() {
+		t.requireResumption()
 	}
 	t.phase.producerIsDue = !canCommit
 	if t.headStart == nil {
 		t.results.beginSteadyPeriod()
-		t.supply.feedFor(settleFor + t.spec.WatchFor)
+		t.feedFor(settleFor + t.spec.WatchFor)
 	}
-	if t.instances.requireSettled(a.limit) {
+	if t.requireSettled(a.limit) {
 		t.headStart = nil // Its commits may be those of the former members.
 	}
 	if canCommit && !t.owners.Judge.HasFailures() {
 		// The wait for commits must not add to the budget of these messages.
-		watched := t.reader.appendAndRead(t.reader.messages.Read)
-		if _, isComplete := t.consumer.awaitHandled(watched, a); !isComplete {
+		watched := t.appendAndRead(t.reference.Read)
+		if _, isComplete := t.awaitHandled(watched, a); !isComplete {
 			return watched, nil
 		}
-		owed = t.commits.awaitCommits(a.limit, t.headStart)
+		owed = t.awaitCommits(a.limit, t.headStart)
 	}
-	return t.consumer.requireNewRead(a), owed
+	return t.requireNewRead(a), owed
 }
 
 // judgeHandling applies the rules about what the consumer has handled. It returns the read with the handled messages that
 // have left the topic.
 func (t *Topic) judgeHandling(r recovery, limit time.Duration) *check.Topic {
 	t.report.T.Helper()
-	t.poison.rejectPoisonMistakes()
-	t.poison.requireDeadLetters(r.topic, limit, r.canWork)
-	t.excuses.countReleased()
-	t.phantoms.judgePhantoms(r.topic)
-	topic := t.removals.restoreHandled(r.topic)
-	t.sequence.judgeRepeats(topic)
-	t.sequence.judgeHandledOrder(topic)
+	t.rejectPoisonMistakes()
+	t.requireDeadLetters(r.topic, limit, r.canWork)
+	t.countReleased()
+	t.judgePhantoms(r.topic)
+	topic := t.restoreHandled(r.topic)
+	t.judgeRepeats(topic)
+	t.judgeHandledOrder(topic)
 	return topic
 }
 
@@ -168,7 +168,7 @@ func (t *Topic) judgeRecovered(r recovery, began time.Time, a allowance) {
 	t.requireSteadiness(r.topic, a)
 	t.owners.EndIf(t.owners.Judge.RequireRequests(began, a.limit))
 	if !t.isInstanceAway() {
-		t.commits.noteFloor()
+		t.noteFloor()
 	}
 }
 
@@ -188,11 +188,11 @@ func (t *Topic) requireSteadiness(topic *check.Topic, a allowance) {
 			break
 		}
 		t.history.Append(history.Event{Kind: history.Steady, AsOf: recovered})
-		t.supply.feedFor(max(settleFor, min(a.limit/(steadyRounds+1), maxQuiet)))
-		topic = t.consumer.requireNewRead(a)
+		t.feedFor(max(settleFor, min(a.limit/(steadyRounds+1), maxQuiet)))
+		topic = t.requireNewRead(a)
 		if topic == nil {
 			return
 		}
 	}
-	t.blame.judgeWith(topic, c, t.blame.signsOfRepeat)
+	t.judgeWith(topic, c, t.signsOfRepeat)
 }

@@ -65,7 +65,7 @@ func (t *Topic) RequireNoLoss(s *testenv.Service) {
 	if c.hasStore {
 		c.inject("a redeployment while the store fails", whileRejected(s.Redeploy()))
 	}
-	if t.aiming.gathersFor() > 0 {
+	if t.gathersFor() > 0 {
 		c.inject("a redeployment before a flush", c.whileGathering(s.Redeploy()))
 	}
 	if t.owners.Judge.HasFailures() {
@@ -102,10 +102,10 @@ func (c *crashTest) whileGathering(f testenv.Fault) testenv.Fault {
 	apply := f.Apply
 	f.Name += " before a flush"
 	f.Apply = func(ctx context.Context) error {
-		if err := c.aiming.next(minBurst, 1).send(ctx); err != nil {
+		if err := c.next(minBurst, 1).send(ctx); err != nil {
 			return err
 		}
-		poll.Sleep(ctx, min(c.aiming.gathersFor()/2, receiveFor))
+		poll.Sleep(ctx, min(c.gathersFor()/2, receiveFor))
 		return apply(service.WithMoment(ctx, service.AsItIs))
 	}
 	return f
@@ -133,7 +133,7 @@ func (c *crashTest) requireRecovery() {
 	c.report.T.Helper()
 	if !c.owners.Judge.HasFailures() {
 		c.owners.Judge.AwaitMeeting()
-		c.consumer.awaitHandled(c.reader.appendAndRead(c.reader.messages.Read), c.ownAllowance())
+		c.awaitHandled(c.appendAndRead(c.reference.Read), c.ownAllowance())
 	}
 }
 
@@ -143,7 +143,7 @@ func (c *crashTest) failStores() {
 	for _, point := range c.owners.Services.Outputs().Stores {
 		c.requireRecovery()
 		link := seq.Find(c.owners.Leases.Dependencies(), func(d *lease.Dependency) bool { return &d.Point == point })
-		steps, err := c.aiming.stepsAt(c.env.Context(), point)
+		steps, err := c.stepsAt(c.env.Context(), point)
 		switch {
 		case c.owners.Judge.HasFailures():
 		case err != nil:

@@ -95,10 +95,7 @@ func (t *Topic) ReadResults(from Results) {
 // [Topic.ReadResults] has.
 type results struct {
 	*base
-	pace   *pace
-	limit  *limit
-	values *values
-	stops  *stops
+	stops *stops
 
 	// handlings counts the calls of Handled, or the results.
 	handlings atomic.Int64
@@ -186,7 +183,7 @@ func (r *results) readStream(ctx context.Context) error {
 		if partition > 0 {
 			r.hasPartitions.Store(true)
 		}
-		r.record(partition, r.values.numberIn(value))
+		r.record(partition, r.numberIn(value))
 	})
 	if err == nil {
 		r.endRead(began)
@@ -211,7 +208,7 @@ func (r *results) record(partition int, number string) {
 		r.history.Append(history.Event{Kind: history.Collected, AsOf: r.readAt})
 	}
 	r.owners.Judge.NoteResult()
-	if r.limit.findExcess(number) == 0 && !r.stops.dropsReport(r.find(number), nil) {
+	if r.findExcess(number) == 0 && !r.stops.dropsReport(r.find(number), nil) {
 		r.handlings.Add(1)
 		r.recordHandled(partition, number)
 	}

@@ -108,9 +108,9 @@ func (r *results) reporter() string {
 // valueAdvice says what to do about a reported value that is no message.
 func (r *results) valueAdvice() string {
 	if r.isDeclared() {
-		return cmp.Or(r.source.advice, "read only the values or the numbers of this topic's messages, or "+r.values.decodingAdvice())
+		return cmp.Or(r.source.advice, "read only the values or the numbers of this topic's messages, or "+r.decodingAdvice())
 	}
-	return "pass Handled the value of a message of this topic, or " + r.values.decodingAdvice()
+	return "pass Handled the value of a message of this topic, or " + r.decodingAdvice()
 }
 
 // considerResults adds to the error about unhandled messages that their results have disappeared. It ends the case if an

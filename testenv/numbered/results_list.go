@@ -135,7 +135,7 @@ func (l *resultList) count(r *results, values []string) []*result {
 	for i, value := range values {
 		known := l.byValue[value]
 		if known == nil {
-			known = l.resultOf(r.values.numberIn(value))
+			known = l.resultOf(r.numberIn(value))
 			l.byValue[value] = known
 		}
 		known.listed++

@@ -86,13 +86,13 @@ func (o *outputs) read(_ context.Context, found func(stream int, line string)) e
 }
 
 func (o *outputs) namesMessage(line string) bool {
-	return o.topic.find(o.topic.values.numberIn(line)) != 0
+	return o.topic.find(o.topic.numberIn(line)) != 0
 }
 
 // isNewResult reports whether a line is a further result. It corrects the history if the line shows that earlier ones were none.
 func (o *outputs) isNewResult(sorter *lineSorter, text string) bool {
 	t := o.topic
-	number := t.values.numberIn(text)
+	number := t.numberIn(text)
 	id := t.find(number)
 	if id == 0 {
 		return false

@@ -36,7 +36,7 @@ func FromTopic(output *Topic) Results {
 		input.env.CloseAtEnd("the reader of the results", tail.Close)
 		return source{
 			name:   fmt.Sprintf("the topic %q", output.Name),
-			follow: func(ctx context.Context, found func(int, string)) error { return output.follow(ctx, tail, found) },
+			follow: func(ctx context.Context, found func(int, string)) error { return output.followOutput(ctx, tail, found) },
 			point:  writes,
 			advice: fmt.Sprintf("give the Spec of %q an Encode and a Decode for that format, where Decode returns the number of "+
 				"the input's message", output.Name),
@@ -68,8 +68,8 @@ func (t *Topic) holdWrites() (*aim.Point, error) {
 	return v, nil
 }
 
-// follow calls found with each value of an output topic that tail has not read yet.
-func (t *Topic) follow(ctx context.Context, tail *store.Tail, found func(partition int, value string)) error {
+// followOutput calls found with each value of an output topic that tail has not read yet.
+func (t *Topic) followOutput(ctx context.Context, tail *store.Tail, found func(partition int, value string)) error {
 	if t.history.Len() > 0 {
 		return poll.Stop(errors.New("it has numbered messages of its own, which would count as results: " +
 			"call neither Feed, Append, Send, Next nor a check of that topic"))

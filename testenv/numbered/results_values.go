@@ -11,20 +11,20 @@ import (
 
 // numberIn returns the number of the message that a result stands for. For any other value, it returns what Spec.Decode makes
 // of it. Unlike [values.decode], it does not depend on which messages were sent so far.
-func (v *values) numberIn(value string) string {
+func (b *base) numberIn(value string) string {
 	plain := plainNumber(value)
 	if plain == "" {
-		number := v.form.Value([]byte(value))
+		number := b.form.Value([]byte(value))
 		if unpadded := strings.TrimRight(value, " "); unpadded != value && !isNumber(number) {
-			return v.form.Value([]byte(unpadded))
+			return b.form.Value([]byte(unpadded))
 		}
 		return number
 	}
-	if v.spec.Decode == nil {
+	if b.spec.Decode == nil {
 		return plain
 	}
 	for _, encoded := range []string{value, plain} { // The case's format may consist of digits too.
-		if number, err := v.callDecode([]byte(encoded)); err == nil && isNumber(number) && string(v.form.Stored(number)) == encoded {
+		if number, err := b.callDecode([]byte(encoded)); err == nil && isNumber(number) && string(b.form.Stored(number)) == encoded {
 			return number
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/goroutine"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/order"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
@@ -114,8 +115,11 @@ type Topic struct {
 	// the Spec has neither Poison nor DeadLetters.
 	DeadLetters string
 
-	*base
-	parts
+	aimer
+	commits
+	producer
+	unflushed
+	instances
 	deployments *deployments
 	// headStart is nil unless the topic's next check can skip waits.
 	headStart *headStart
@@ -134,7 +138,7 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 	spec.Group = cmp.Or(spec.Group, env.UniqueName("billing"))
 	t := newTopic(env, any(broker).(hooks.PublicBroker), spec)
 	t.numberBase = numberings.newBase()
-	healthy := t.poison.findHealthyNumber()
+	healthy := t.findHealthyNumber()
 	switch {
 	case spec.Partitions < 0 || spec.Partitions > maxPartitions:
 		owners.Reject("Spec.Partitions is %d: it takes 0 to %d", spec.Partitions, maxPartitions)
@@ -154,26 +158,26 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 	if spec.Finite { // The producer may have nothing left to send after a fault.
 		owners.Judge.MaySkip(evidence.RecoverySeenCheck)
 	}
-	t.form.Decode = t.values.decode
-	t.poison.recognizePoison()
+	t.form.Decode = t.decode
+	t.recognizePoison()
 	var err error
-	if t.backend, err = create(env, broker, spec, t.form, t.values.keyOf); err != nil {
+	if t.backend, err = create(env, broker, spec, t.form, t.keyOf); err != nil {
 		owners.Reject("create the numbered topic: %v", err)
 	}
 	t.begin(healthy)
 	owners.Test.Cleanup(numberings.add(t.history))
 	env.Note("the message #1 of %q has the number %s", t.Name, t.numberOf(1))
 	if k, is := any(broker).(*testenv.Kafka); is {
-		hooks.OnRemoval(k, t.Name, t.removals.noteRemoval)
+		hooks.OnRemoval(k, t.Name, t.noteRemoval)
 	}
 	owners.Record.NoteTopic(t.Name, t.Group)
 	owners.Services.Add(t.deployments)
-	owners.Programs.AtExit(t.eviction.evictDead)
+	owners.Programs.AtExit(t.evictDead)
 	owners.Judge.BeforeEachFault(t.beforeFault)
 	owners.Judge.AtEnd(t.judgeAtEnd)
-	t.poison.watchPoison(broker)
+	t.watchPoison(broker)
 	t.DeadLetters = t.poison.deadLetterTopic
-	t.group.watchGroup()
+	t.watchGroup()
 	return t
 }
 
@@ -183,7 +187,16 @@ func newTopic(env *testenv.Env, broker hooks.PublicBroker, spec Spec) *Topic {
 	b.form = clientcall.Form{Encode: spec.Encode, Decode: spec.Decode}
 	b.wireNumber = b.numberOf
 	b.nodes = hooks.OfBroker(broker)
-	t := &Topic{Name: spec.Name, Group: spec.Group, base: b, parts: newParts(b)}
+	b.pace = new(pace)
+	b.capacity = maxMessages
+	b.tester = goroutine.ID()
+	t := &Topic{Name: spec.Name, Group: spec.Group, base: b, stops: &stops{base: b}, shots: &shots{base: b}}
+	t.results = &results{base: b, stops: t.stops}
+	t.handler.Name = "Handled"
+	t.released = map[history.ID]reason{}
+	t.counted = map[history.ID]bool{}
+	t.pending = map[*service.Runner][]history.ID{}
+	t.isFlushed = map[*service.Runner]bool{}
 	t.deployments = &deployments{topic: t, consumers: map[*service.Runner]bool{}, producers: map[*service.Runner]bool{}}
 	return t
 }
@@ -197,7 +210,7 @@ func (t *Topic) begin(healthy string) {
 	})
 	t.began = time.Now()
 	t.pace.partitions = make([]progress, t.backend.partitions)
-	t.reader.messages = newReferenceTopic(pacedStore{t.backend.store, t.base, t.pace, &t.waiter.appends}, t.values, t.brokerView, healthy)
+	t.reference = newReferenceTopic(pacedStore{t.backend.store, t.base, &t.waiter.appends}, healthy)
 	t.report = report.Reporter{T: t.owners.Test, Env: t.env, History: t.history, RecordName: report.NumberOf}
 	t.owners.Record.KeepHistory(t.history)
 }
@@ -212,15 +225,15 @@ func (t *Topic) Append(n int) {
 	if n < 1 || n > maxAppend {
 		t.owners.Reject("Append(%d): it takes 1 to %d", n, maxAppend)
 	}
-	t.limit.rejectExcess()
-	if total := t.history.Len() + n*t.reader.messages.Partitions(); total > t.limit.messages {
+	t.rejectExcess()
+	if total := t.history.Len() + n*t.reference.Partitions(); total > t.limit.capacity {
 		t.owners.Reject("Append(%d): %q would have %d messages, and the limit is %d: append fewer",
-			n, t.Name, total, t.limit.messages)
+			n, t.Name, total, t.limit.capacity)
 	}
 	t.supply.appended = true
 	t.headStart = nil
 	t.env.Note("the reference client appends %d messages to each partition of %q", n, t.Name)
-	t.reader.withReferenceFor(t.reader.messages.timeFor(n*t.reader.messages.Partitions()), t.reader.messages.appending(n))
+	t.withReferenceFor(t.reference.timeFor(n*t.reference.Partitions()), t.reference.appending(n))
 }
 
 // Handled records that the handler under test has processed a message. value is the message's value, or its number as text.
@@ -238,11 +251,11 @@ func (t *Topic) Handled(value []byte) int {
 	t.owners.Judge.NoteWork()
 	t.phase.used.Store(true)
 	number := t.form.Value(value)
-	if n := t.limit.findExcess(number); n != 0 {
+	if n := t.findExcess(number); n != 0 {
 		return n
 	}
 	t.results.handlings.Add(1)
-	t.instances.noteHandler()
+	t.noteHandler()
 	if id := t.find(number); id != 0 && !t.deployments.admit(id) {
 		return int(id)
 	}
@@ -283,11 +296,11 @@ func (t *Topic) Next() (value []byte, done func(error)) {
 // issue returns the message of a call, and the function that records the result of sending it.
 func (t *Topic) issue(caller int, call sendCall) (value []byte, done func(error)) {
 	t.phase.used.Store(true)
-	if t.history.Len() >= t.limit.messages {
-		return t.limit.issueExcess(), func(err error) { t.producer.sends.finish(call, err) }
+	if t.history.Len() >= t.limit.capacity {
+		return t.issueExcess(), func(err error) { t.producer.sends.finish(call, err) }
 	}
 	instance, starter := t.deployments.noteSend()
-	message := t.reader.messages.IssueFrom(instance, caller, 1)
+	message := t.reference.IssueFrom(instance, caller, 1)
 	finish := t.producer.producers.begin(starter, caller != check.Queuing)
 	return t.form.Stored(t.numberOf(message.First)), func(err error) {
 		defer t.producer.sends.finish(call, err)
@@ -303,7 +316,7 @@ func (t *Topic) issue(caller int, call sendCall) (value []byte, done func(error)
 // Read returns the current values of each partition, in order, decoded with Spec.Decode if that is set. To check a
 // service that forwards messages, see [FromTopic].
 func (t *Topic) Read(ctx context.Context) ([][]string, error) {
-	return store.ReadEach(ctx, t.reader.messages.Partitions(), func(ctx context.Context, p int) ([]string, error) {
+	return store.ReadEach(ctx, t.reference.Partitions(), func(ctx context.Context, p int) ([]string, error) {
 		records, err := store.Read(ctx, t.backend.store, p, "")
 		if err != nil {
 			return nil, evidence.OfHarness(fmt.Errorf("read partition %d of %q: %w", p, t.Name, err))
@@ -315,4 +328,4 @@ func (t *Topic) Read(ctx context.Context) ([][]string, error) {
 // Committed returns the group's position in each partition, below which all messages are committed. It is zero or less
 // for a partition without a committed position. On Pulsar it is the ledger ID times a million plus the entry ID. For
 // RocketMQ's gRPC consumers it advances on delivery, not on acknowledgement.
-func (t *Topic) Committed(ctx context.Context) ([]int64, error) { return t.brokerView.committed(ctx) }
+func (t *Topic) Committed(ctx context.Context) ([]int64, error) { return t.committed(ctx) }

@@ -1,0 +1,146 @@
+package numbered
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
+	"github.com/brokerfault/brokerfault/testenv/internal/fault/aim"
+)
+
+// deployments is the [service.Topic] of a topic.
+type deployments struct {
+	topic *Topic
+	// isCalm says that the consumer had recovered when the latest restart began.
+	isCalm atomic.Bool
+	// target is the service whose calls of Handled may be held, together with those of unknown callers.
+	target atomic.Pointer[service.Runner]
+
+	mu sync.Mutex
+	// consumers and producers have the services whose goroutines have called Handled and Send. Any other caller counts as nil.
+	consumers, producers map[*service.Runner]bool
+}
+
+// Starting implements [service.Topic].
+func (d *deployments) Starting(i *service.Instance) {
+	d.topic.noteUnflushed(i)
+	if d.isCalm.Load() {
+		d.topic.noteFloor()
+	}
+	d.topic.endStops(i)
+	d.topic.history.Append(history.Event{Kind: history.Started, Actor: i.Number})
+}
+
+// Stopped implements [service.Topic].
+func (d *deployments) Stopped(s service.Stop) {
+	t := d.topic
+	if t.env.Context().Err() != nil {
+		return
+	}
+	t.noteEnd()
+	if s.IsKill && s.IsProgram() {
+		t.commits.handledAtStop = nil // A killed process does not close.
+	}
+	if s.IsHeld || s.IsKill {
+		t.noteUnfinished(s)
+	}
+	t.history.Append(history.Event{Kind: history.Stopped, Actor: s.Number})
+	t.notePending(s)
+}
+
+// Supplies implements [service.Topic].
+func (d *deployments) Supplies(i *service.Instance) bool {
+	return d.mayConsume(i.Runner) && d.topic.unflushed.canReceive.Load()
+}
+
+// mayConsume reports whether a service may be the topic's consumer. It is, unless each call of Handled is known to be another
+// service's, or the service is known only as a producer.
+func (d *deployments) mayConsume(r *service.Runner) bool {
+	isRead := d.topic.results.isDeclared() && d.topic.history.Query(hasDeliveries)
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.consumers[r] || (d.consumers[nil] || isRead) && !d.producers[r]
+}
+
+// Handlers implements [service.Topic].
+func (d *deployments) Handlers(i *service.Instance) []*aim.Point {
+	if d.topic.results.isDeclared() {
+		return nil
+	}
+	d.target.Store(i.Runner)
+	return []*aim.Point{&d.topic.aiming.handler}
+}
+
+// HoldWork implements [service.Topic].
+func (d *deployments) HoldWork(ctx context.Context, h *service.Hold) (bool, error) {
+	return d.topic.holdWork(ctx, h)
+}
+
+// StepsAt implements [service.Topic].
+func (d *deployments) StepsAt(ctx context.Context, p *aim.Point) ([]aim.Step, error) {
+	t := d.topic
+	if !t.unflushed.canReceive.Load() || !t.history.Query(hasDeliveries) {
+		return nil, nil
+	}
+	return t.stepsAt(ctx, p)
+}
+
+// Strike implements [service.Topic].
+func (d *deployments) Strike(ctx context.Context, s aim.Strike) (*aim.Shot, func(context.Context) error) {
+	return d.topic.strike(ctx, s)
+}
+
+// CommitsWithin implements [service.Topic].
+func (d *deployments) CommitsWithin(ctx context.Context) time.Duration {
+	return d.topic.watchCommits(ctx)
+}
+
+// CheckKill implements [service.Topic].
+func (d *deployments) CheckKill(i *service.Instance) error {
+	t := d.topic
+	const advice = ", so a function cannot show what a kill would lose: run the service with RunProgram, or use Redeploy"
+	switch {
+	case t.spec.OnlyQueues && len(t.sentBy(i)) > 0:
+		return errors.New("the producer only queues its messages, and a function cannot show whether they survive a kill: use Redeploy")
+	case !d.Supplies(i):
+		return nil
+	case t.spec.OwnOffsets || !t.hasJoined():
+		return errors.New("the consumer keeps its position outside the group" + advice)
+	case t.hidesAcknowledgements() && t.owners.Leases.Tally().Read().Unreadable:
+		return errors.New("the links cannot read the consumer's acknowledgements" + advice)
+	}
+	return nil
+}
+
+// admit reports whether a call of Handled counts. It blocks while a fault needs the message to be in hand.
+func (d *deployments) admit(id history.ID) bool {
+	caller := d.topic.owners.Services.Starter()
+	d.mu.Lock()
+	d.consumers[caller] = true
+	d.mu.Unlock()
+	d.topic.stops.noteReport()
+	if caller == nil || caller == d.target.Load() {
+		// Whether a message is dropped depends on its commit, and not on the hold.
+		if handler := &d.topic.aiming.handler; handler.IsAiming() {
+			handler.Call([]byte(d.topic.wireNumber(id)), nil)
+		}
+	}
+	return !d.topic.stops.dropsReport(id, caller)
+}
+
+// noteSend records a message of a producer. It returns the number of the calling instance or zero, and the service that is known
+// to have started the caller.
+func (d *deployments) noteSend() (instance int, _ *service.Runner) {
+	i, starter := d.topic.owners.Services.Caller()
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.producers[starter] = true
+	if i != nil {
+		instance = i.Number
+	}
+	return instance, starter
+}

@@ -1,0 +1,145 @@
+package numbered
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/broker/rocketmq"
+	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/workload/store"
+)
+
+// deadLetterInterval is the time between two reads of the dead-letter topic during a wait.
+const deadLetterInterval = 300 * time.Millisecond
+
+// maxRetries replaces RocketMQ's 16 retries, which would take longer than a usual budget.
+const maxRetries = 3
+
+// deadLetters is the topic in which the poison messages belong.
+type deadLetters struct {
+	store      store.Topic
+	partitions int
+	// reading guards tail.
+	reading chan struct{}
+	tail    store.Tail
+	// unknown is the first value that is no numbered message, and unknownVaries says that there are different ones.
+	unknown       atomic.Pointer[string]
+	unknownVaries atomic.Bool
+	// lacksOrigin says that a dead letter on RocketMQ does not name its topic.
+	lacksOrigin atomic.Bool
+}
+
+// createDeadLetters creates the dead-letter topic, so that it keeps its messages and can be read before its first one.
+func (rc *recorder) createDeadLetters(broker any) (err error) {
+	d := &rc.deadLetters
+	d.reading = make(chan struct{}, 1)
+	rc.deadLetterTopic = cmp.Or(rc.spec.DeadLetters, rc.name+"-"+rc.groupName+"-DLQ")
+	if rc.backend.kind == onRocketMQ {
+		rc.deadLetterTopic = cmp.Or(rc.spec.DeadLetters, "%DLQ%"+rc.groupName)
+	}
+	if rc.deadLetterTopic != "%DLQ%"+rc.groupName { // Only RocketMQ's brokers note the topic in a dead letter.
+		rc.rejectSharedDeadLetters()
+	}
+	d.partitions = rc.backend.partitions // A service may write a dead letter to the partition of its message.
+	switch broker := broker.(type) {
+	case *testenv.Kafka:
+		s := rc.backend.kafka
+		s.Topic = rc.deadLetterTopic
+		s.Encoding = rc.keepingUnknown(s.Encoding)
+		d.store = s
+		err = broker.CreateTopic(rc.env.Context(), rc.deadLetterTopic, d.partitions)
+	case *testenv.Pulsar:
+		d.partitions = 1
+		spec := store.Spec{Name: rc.deadLetterTopic, Encoding: rc.keepingUnknown(rc.backend.pulsar.Encoding)}
+		d.store, err = store.CreatePulsar(rc.env, broker, spec)
+	case *testenv.RocketMQ:
+		s, _ := rc.backend.store.(store.RocketMQ)
+		s.Topic = rc.deadLetterTopic
+		s.Encoding = rc.keepingUnknown(s.Encoding)
+		s.Skips = rc.hasOtherOrigin
+		d.store = s
+		rc.env.Note("the harness limits the group %q to %d retries of a message", rc.groupName, maxRetries)
+		group := testenv.RocketMQGroup{Name: rc.groupName, Orderly: rc.spec.FIFO, MaxRetries: maxRetries, Backoff: time.Second}
+		err = errors.Join(broker.CreateGroup(rc.env.Context(), group),
+			broker.CreateTopic(rc.env.Context(), testenv.RocketMQTopic{Name: rc.deadLetterTopic, Queues: s.Queues}))
+	}
+	rc.env.Note("the dead letters of %q belong in %q", rc.name, rc.deadLetterTopic)
+	rc.env.CloseAtEnd("the reader of the dead letters", d.tail.Close)
+	return err
+}
+
+// hasOtherOrigin reports whether a dead letter on RocketMQ, where a group has one queue for all of its topics, is another topic's.
+func (rc *recorder) hasOtherOrigin(m rocketmq.Message) bool {
+	origin := m.Origin(rc.groupName)
+	if origin == "" {
+		rc.deadLetters.lacksOrigin.Store(true)
+	}
+	return origin != "" && origin != rc.name
+}
+
+// rejectSharedDeadLetters ends the case if another topic has the same dead-letter topic. A dead letter that names
+// neither its topic nor a message could be either's.
+func (rc *recorder) rejectSharedDeadLetters() {
+	rc.report.T.Helper()
+	for _, other := range allTopics(rc.owners) {
+		if other.base != rc.base && other.poison.deadLetterTopic == rc.deadLetterTopic && other.nodes == rc.nodes {
+			rc.owners.Reject("the dead letters of %q and %q are both in %q, and do not say which topic they come from: "+
+				"give each topic its own DeadLetters, or set Poison for only one of them", other.name, rc.name, rc.deadLetterTopic)
+		}
+	}
+}
+
+// readDeadLetters records the dead letters that no earlier call has read.
+func (rc *recorder) readDeadLetters(ctx context.Context) error {
+	d := &rc.deadLetters
+	select {
+	case d.reading <- struct{}{}:
+		defer func() { <-d.reading }()
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+	err := d.tail.Read(ctx, d.store, d.partitions, func(_ int, r store.Record) {
+		e := history.Event{Kind: history.DeadLettered, Text: r.Value}
+		if id := rc.find(r.Value); id != 0 {
+			e = history.Event{Kind: history.DeadLettered, Span: history.One(id)}
+			if rc.shots.justifyDeadLetter(id) && (rc.spec.Poison == nil || !rc.spec.Poison(r.Value)) {
+				rc.history.Append(history.Event{Kind: history.Diverted, Span: history.One(id)})
+			}
+		} else if !d.unknown.CompareAndSwap(nil, &r.Value) && *d.unknown.Load() != r.Value {
+			d.unknownVaries.Store(true)
+		}
+		rc.history.Append(e)
+	})
+	if err != nil {
+		return fmt.Errorf("read the dead-letter topic %q: %w", rc.deadLetterTopic, err)
+	}
+	return nil
+}
+
+// excuseDeadLetters frees the consumer from the messages that it has moved to the dead-letter topic for a good reason. Any
+// goroutine may call it.
+func (rc *recorder) excuseDeadLetters() {
+	if rc.deadLetterTopic != "" && len(rc.shots.withHits()) > 0 {
+		ctx, cancel := rc.limited(bestEffortLimit)
+		defer cancel()
+		_ = rc.readDeadLetters(ctx) // The check of the dead letters reports a topic that cannot be read.
+	}
+}
+
+// keepingUnknown returns an encoding that leaves a value as it is stored, unless it is one of the topic's messages.
+// Spec.Decode may return the same text for different values, as it does for a JSON envelope without the expected field.
+func (rc *recorder) keepingUnknown(e store.Encoding) store.Encoding {
+	plain := e.Form
+	e.Form.Decode = func(stored []byte) (string, error) {
+		if number := plain.Value(stored); rc.find(number) != 0 {
+			return number, nil
+		}
+		return string(stored), nil
+	}
+	return e
+}

@@ -1,0 +1,201 @@
+package numbered
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
+)
+
+// Only a case that is about to fail waits for these limits.
+const (
+	// lagLimit is how long a store may take to list what it has confirmed, or the case's own reader to report it.
+	lagLimit = 10 * time.Second
+	// reportLimit is how long a function has to return to show that it does not wait for a call of Handled.
+	reportLimit = 5 * time.Second
+)
+
+// stops has the stops of a service that have left committed messages unfinished. It is safe for concurrent use.
+type stops struct {
+	*base
+
+	all atomic.Pointer[[]*stop]
+}
+
+// stop is the end of an instance. What the instance does afterward, a process would not have done. A report of an unfinished
+// message therefore does not count until the next instance starts, which may get that message again.
+type stop struct {
+	service.Stop
+	// unfinished has the messages that were committed and not handled at that moment.
+	unfinished map[history.ID]bool
+	// latest is the newest message at that moment.
+	latest history.ID
+	// isOver says that the next instance has started.
+	isOver atomic.Bool
+	// succeeded is closed by the first call of Handled after that.
+	succeeded chan struct{}
+	succeed   func()
+	// blocked counts the calls of Handled that wait for succeeded, and isAwaited says that the function has waited for one.
+	blocked   atomic.Int64
+	isAwaited atomic.Bool
+}
+
+func (ss *stops) list() []*stop {
+	if all := ss.all.Load(); all != nil {
+		return *all
+	}
+	return nil
+}
+
+func (ss *stops) noteReport() {
+	for _, earlier := range ss.list() {
+		if earlier.isOver.Load() {
+			earlier.succeed()
+		}
+	}
+}
+
+// noteUnfinished records the messages that the group has committed at a stop, and that are not handled.
+func (t *Topic) noteUnfinished(at service.Stop) {
+	if !t.deployments.mayConsume(at.Runner) {
+		return
+	}
+	t.updatePosition()
+	topic, err := t.readWithoutAppending(bestEffortLimit)
+	if err != nil {
+		t.owners.Record.Timeline().Add("note", "%q could not be read when the instance had stopped: %v", t.Name, err)
+		return
+	}
+	isUnfinished := t.watchUnfinished(topic)
+	find := func() []check.Placed {
+		t.pollDeadLetters()
+		return placedWhere(topic, isUnfinished)
+	}
+	usual := poll.In(t.usualLag() + time.Second)
+	isHeld := func(p check.Placed) bool { return t.shots.isHeld(p.ID) }
+	isComplete := func() bool {
+		unfinished := find()
+		return len(unfinished) == 0 || usual.HasPassed() && slices.ContainsFunc(unfinished, isHeld) // That one cannot show.
+	}
+	if !t.awaitReports(at, isComplete) {
+		return
+	}
+	s := &stop{Stop: at, unfinished: setOf(seq.Map(find(), func(p check.Placed) history.ID { return p.ID }))}
+	if len(s.unfinished) == 0 {
+		return
+	}
+	s.latest = history.ID(t.history.Len())
+	s.succeeded = make(chan struct{})
+	s.succeed = sync.OnceFunc(func() { close(s.succeeded) })
+	t.stops.all.Store(new(append(slices.Clip(t.stops.list()), s)))
+	t.owners.Record.Timeline().Add("service", "the group has committed %s of %q that the instance has not handled",
+		evidence.Plural(len(s.unfinished), "message"), t.Name)
+}
+
+// endStops records that a service has its next instance. The results that its predecessor has stored are read first.
+func (t *Topic) endStops(next *service.Instance) {
+	for _, s := range t.stops.list() {
+		if s.Runner == next.Runner && !s.isOver.Load() {
+			if t.results.isDeclared() && !s.IsProgram() {
+				poll.Sleep(t.env.Context(), t.usualLag())
+			}
+			_ = t.results.readResults() // A check reports the results that cannot be read.
+			s.isOver.Store(true)
+		}
+	}
+}
+
+// awaitReports lets the history catch up with what a service has stored, while its outputs are held. It reports whether that
+// has succeeded.
+func (t *Topic) awaitReports(at service.Stop, isComplete func() bool) bool {
+	if t.results.readResults() != nil {
+		return false
+	}
+	// Whatever a program has stored counts, however late it shows.
+	mayLag := !at.IsAtHandler && (!at.IsProgram() || !t.results.isDeclared())
+	for deadline := poll.In(t.scaled(lagLimit)); mayLag && !isComplete() && !deadline.HasPassed(); {
+		if !poll.Sleep(t.env.Context(), t.pause()) {
+			return false
+		}
+	}
+	return true
+}
+
+// dropsReport reports whether a message counts as lost at a stop, although it is reported as handled now. caller is the service
+// that is known to report it, or nil.
+func (ss *stops) dropsReport(id history.ID, caller *service.Runner) bool {
+	s := seq.Find(ss.list(), func(s *stop) bool {
+		isOwn := caller == nil || caller == s.Runner
+		// All that reaches the store of a program was written while the program was running.
+		mayBeLate := s.IsAtHandler || !s.IsProgram()
+		return isOwn && mayBeLate && !s.isOver.Load() && s.unfinished[id]
+	})
+	if s == nil {
+		return false
+	}
+	ss.history.Append(history.Event{Kind: history.Outlived, Actor: s.Number, Span: history.One(id)})
+	if s.IsAtHandler {
+		ss.testCaller(s)
+	}
+	return true
+}
+
+// testCaller blocks a dropped call of Handled until the call is seen to be the service's own work: either the function waits
+// for it, or the next instance reports a message without it. A reader of a store, which outlives the service, shows neither.
+func (ss *stops) testCaller(s *stop) {
+	if s.isAwaited.Load() {
+		return
+	}
+	select {
+	case <-s.Done():
+	case <-ss.owners.Services.Released():
+	case <-time.After(ss.scaled(reportLimit)):
+		s.isAwaited.Store(true)
+		return
+	}
+	s.blocked.Add(1)
+	select {
+	case <-s.succeeded:
+		s.blocked.Add(-1)
+	case <-ss.owners.Services.Released(): // The final checks still have to know that the call has not been decided.
+	case <-ss.env.Context().Done():
+	}
+}
+
+// rejectOutsideCaller ends the case if the consumer continues after a stop, and all its reports wait for a call that
+// testCaller blocks.
+func (ss *stops) rejectOutsideCaller() {
+	ss.report.T.Helper()
+	if slices.ContainsFunc(ss.list(), func(s *stop) bool { return s.isOver.Load() && s.blocked.Load() > 0 }) {
+		ss.owners.Reject("the caller of Handled outlives the service, so holding it has not stopped the consumer of %q at work: "+
+			"if it reads a store, replace it with ReadResults, and put env.Link in front of the store or let the handler call a "+
+			"Dependency; if it is a worker of the service, start it in the service's function", ss.name)
+	}
+}
+
+// considerUnfinished adds the cause to the error of a loss, if a stop has left the first missing message unfinished, and no
+// later message is missing. missing is sorted by number.
+func (ss *stops) considerUnfinished(missing []check.Violation, err error) error {
+	all := ss.list()
+	s := seq.Find(all, func(s *stop) bool { return s.unfinished[missing[0].ID] })
+	if s == nil || missing[len(missing)-1].ID > all[len(all)-1].latest {
+		return err
+	}
+	how := "had stopped"
+	if s.IsKill {
+		how = "was killed"
+	}
+	n := seq.Count(missing, func(m check.Violation) bool {
+		return slices.ContainsFunc(all, func(other *stop) bool { return other.IsKill == s.IsKill && other.unfinished[m.ID] })
+	})
+	err = fmt.Errorf("%w; the service had committed %d of them, and had not handled them when it %s", err, n, how)
+	return &evidence.CausedError{Err: err, Cause: evidence.EarlyCommit, Fix: earlyCommitFix}
+}
