@@ -81,7 +81,6 @@ func newEnv(t testing.TB, c Case) *Env {
 		e.c.OfSuite = true
 	}
 	e.table = table{test: e.t, goroutine: goroutine.ID()}
-	e.t.Cleanup(goroutine.Foreground())
 	owners := new(hooks.Owners)
 	labelled := panicking.LabelRun(e.t.Name(), e.t.Context())
 	noteCleanup := func(step string, took time.Duration, err error) {

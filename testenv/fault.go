@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/lease"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
@@ -161,7 +161,7 @@ func (h *holder) stepsOf(f Fault) lifecycle.Fault {
 		StartsCall: len(f.followUps) > 0, Lasting: f.lasting, EndsUnhealed: f.endsUnhealed,
 	}
 	if f.isAimed {
-		steps.ApplyLimit = max(limit, h.Settings.Scaled(service.AimLimit))
+		steps.ApplyLimit = max(limit, h.Settings.Scaled(time.Duration(waits.Aim)))
 	}
 	if hitsNodes && f.hits.nodes.Instance() > 0 {
 		steps.Instance = f.hits.nodes.Instance()

@@ -11,6 +11,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/subject"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
@@ -137,7 +138,9 @@ func (i *Injected) apply(f Fault) error {
 	budget := e.settings.Scaled(f.budget())
 	var timer followUpTimer
 	acted, err := e.leases.Together(i.life, "inject", func() error {
-		applying := service.WithTiming(ctx, service.Timing{For: f.duration, Within: budget})
+		applying := service.WithTiming(ctx, service.Timing{
+			For: f.duration, Within: budget, Traffic: e.settings.Scaled(time.Duration(waits.Traffic)),
+		})
 		return i.life.Inject(context.WithValue(applying, followUpTimerKey{}, &timer), ctx)
 	})
 	if err == nil && !acted {

@@ -41,7 +41,6 @@ func (e *Env) Run(name string, row func(t *testing.T)) bool {
 	isRunning := false
 	passed := parent.Run(name, func(t *testing.T) {
 		isRunning = true
-		t.Cleanup(goroutine.Foreground())
 		e.table = table{test: e.t, row: t, goroutine: goroutine.ID()}
 		endRow := e.judge.BeginRow(t, name)
 		t.Cleanup(func() {

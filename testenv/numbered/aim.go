@@ -4,14 +4,14 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
+
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/aim"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
@@ -20,8 +20,6 @@ import (
 )
 
 const (
-	// quietFor is how long the feed pauses for a message that has to reach the service alone.
-	quietFor = 2 * time.Second
 	// Each partition of a burst gets between minBurst and maxBurst messages.
 	minBurst, maxBurst = 3, 20
 	// slowBacklog is a backlog, in units of the consumer's speed, that leaves no time for a burst.
@@ -111,7 +109,7 @@ func (a *aimer) noteDelay(appended time.Time, shot *aim.Shot) {
 // gathersFor returns how long the consumer has been seen to keep a message before its first request. It returns zero for the
 // time that any delivery takes.
 func (a *aimer) gathersFor() time.Duration {
-	const delivery = 80 * time.Millisecond
+	delivery := a.scaled(waits.Delivery)
 	if len(a.owners.Services.Outputs().Pipes) > 0 { // A pipe shows no single request, so any consumer may gather.
 		return delivery
 	}
@@ -124,7 +122,7 @@ func (a *aimer) gathersFor() time.Duration {
 // usualLag returns how much later than its write the result of a message may show, as far as a survey has seen that.
 func (a *aimer) usualLag() time.Duration {
 	if r := a.surveyed.Load(); r != nil {
-		return min(2*r.took, lagLimit)
+		return min(2*r.took, a.scaled(waits.Lag))
 	}
 	return 0
 }
@@ -149,22 +147,16 @@ func (a *aimer) needleOf(id history.ID) aim.Number { return aim.NumberOf(a.wireN
 
 // hush pauses the feed for the next message. It waits while the consumer works off a small backlog, and reports whether that is gone.
 func (a *aimer) hush(ctx context.Context) (isDrained bool) {
-	const idleLimit = time.Second
-	for former := math.MaxInt; !a.hasBacklog(); {
-		a.beQuiet(quietFor)
-		waiting := a.countWaiting(a.latest())
-		if waiting == 0 && a.supply.feeders.Load() == 0 {
+	waiting := func() int { return a.countWaiting(a.latest()) }
+	a.run(ctx, goal{budget: a.scaled(waits.Idle), remaining: waiting, every: waits.AtShot, holds: func() bool {
+		if a.hasBacklog() {
 			return true
 		}
-		if waiting >= former || !poll.Sleep(ctx, service.AimInterval) {
-			break
-		}
-		former = max(waiting, 1)
-		for idle := poll.In(idleLimit); a.countWaiting(a.latest()) >= former && !idle.HasPassed() && ctx.Err() == nil; {
-			poll.Sleep(ctx, service.AimInterval)
-		}
-	}
-	return false
+		a.beQuiet()
+		isDrained = waiting() == 0 && a.feeders.Load() == 0
+		return isDrained
+	}})
+	return isDrained
 }
 
 func (a *aimer) latest() history.ID { return history.ID(a.history.Len()) }
@@ -172,7 +164,7 @@ func (a *aimer) latest() history.ID { return history.ID(a.history.Len()) }
 // hasBacklog reports whether the case has appended so many messages that a fault which waits for a new one would outlast them.
 func (a *aimer) hasBacklog() bool {
 	speed, backlog := a.pace.load()
-	return a.supply.appended && backlog > min(2*maxBurst*a.backend.partitions, max(slowBacklog*speed, minBurst*slowBacklog))
+	return a.supply.appended && backlog > min(2*maxBurst*a.traits.Partitions, max(slowBacklog*speed, minBurst*slowBacklog))
 }
 
 // next returns n messages for each of some partitions. They are new, unless the consumer has a backlog.
@@ -182,7 +174,7 @@ func (a *aimer) next(n, partitions int) burst {
 	}
 	var b burst
 	var calls []history.Span
-	for range min(max(1, partitions), a.backend.partitions) {
+	for range min(max(1, partitions), a.traits.Partitions) {
 		call := a.reference.Issue(history.Reference, n)
 		calls = append(calls, call)
 		b.partitions = append(b.partitions, a.history.Query(func(s *history.State) []history.ID {
@@ -203,7 +195,7 @@ func (a *aimer) findInBacklog(n int) (found []history.ID) {
 	speed, _ := a.pace.load()
 	newest := a.pace.latestHandled()
 	at, _ := a.pace.placeOf(newest)
-	margin := max(2, speed/4/a.backend.partitions)
+	margin := max(2, speed/4/a.traits.Partitions)
 	for id := newest + 1; id <= a.latest() && len(found) < n; id++ {
 		if place, isAppended := a.pace.placeOf(id); !isAppended || place.partition != at.partition || !a.isWaiting(id) {
 			continue
@@ -229,7 +221,7 @@ func isWaiting(s *history.State, id history.ID) bool {
 // firstWaiting returns the oldest message that the consumer may still have to handle, or the latest one.
 func (a *aimer) firstWaiting() history.ID {
 	id := max(1, history.ID(a.oldest.Load()))
-	mayArrive := func() bool { return !a.history.IsHandled(id) && poll.Since(a.sentAt(id)) < bestEffortLimit }
+	mayArrive := func() bool { return !a.history.IsHandled(id) && poll.Since(a.sentAt(id)) < a.scaled(waits.BestEffort) }
 	for id < a.latest() && !a.isWaiting(id) && !mayArrive() {
 		id++
 	}
@@ -251,26 +243,13 @@ func (a *aimer) countWaiting(upTo history.ID) int {
 }
 
 // awaitNear waits for a condition while the consumer gets nearer to a message.
-func (a *aimer) awaitNear(ctx context.Context, id history.ID, holds func() bool) error {
-	limit := a.recoveryLimit()
-	patience, recount := poll.In(limit), poll.In(time.Second)
-	for left := math.MaxInt; !holds(); {
-		if recount.HasPassed() {
-			recount = poll.In(time.Second)
-			former := left
-			left = a.countWaiting(id)
-			if left < former {
-				patience = poll.In(limit)
-			}
-		}
-		if patience.HasPassed() || a.owners.Judge.HasProgramFailed() {
-			return fmt.Errorf("the service has not handled the message %s for %v", a.fullName(id), limit)
-		}
-		if !poll.Sleep(ctx, service.AimInterval) {
-			return context.Cause(ctx)
-		}
+func (a *aimer) awaitNear(ctx context.Context, id history.ID, condition func() bool) error {
+	limit := a.scaled(a.traits.Recovery)
+	g := goal{holds: condition, budget: limit, remaining: func() int { return a.countWaiting(id) }, every: waits.AtShot}
+	if _, holds := a.run(ctx, g); holds || ctx.Err() != nil {
+		return context.Cause(ctx)
 	}
-	return nil
+	return fmt.Errorf("the service has not handled the message %s for %v", a.fullName(id), limit)
 }
 
 // awaitFate waits until a message is handled, or the consumer has left it behind: it has handled a message that was sent after a
@@ -279,7 +258,7 @@ func (a *aimer) awaitFate(ctx context.Context, id history.ID, after time.Time) e
 	var deadline *poll.Deadline
 	return a.awaitNear(ctx, id, func() bool {
 		if deadline == nil && a.hasOvertaken(id, after) {
-			deadline = new(poll.In(max(service.UsualHold, rhythmOf(a.history).within()+time.Second)))
+			deadline = new(poll.In(max(a.scaled(waits.UsualHold), a.readRhythm().within()+a.scaled(waits.Commit))))
 		}
 		a.pollDeadLetters()
 		return a.history.IsHandled(id) || deadline != nil && deadline.HasPassed()

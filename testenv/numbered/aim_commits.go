@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
+
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
-	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 )
 
 // commitRhythm is how a consumer commits while no fault disturbs it.
@@ -19,17 +19,20 @@ type commitRhythm struct {
 	isSeen bool
 	// movedAt is the time of the latest move in the history, and owed is how long work has waited for the next.
 	movedAt, owed time.Duration
+	// longestHold bounds the intervals that matter.
+	longestHold time.Duration
 }
 
-// rhythmOf reads the rhythm from a history.
-func rhythmOf(h *history.History) (r commitRhythm) {
-	const directly = 2 * time.Second
+// readRhythm reads the rhythm from the history.
+func (a *aimer) readRhythm() (r commitRhythm) {
+	directly := a.scaled(waits.Settle)
+	r.longestHold = a.scaled(waits.LongestHold)
 	var position []int64
 	var oldest *history.Event
 	// isWhole says that no fault has begun or ended since the latest move.
 	isWhole := false
 	kinds := []history.Kind{history.Acknowledged, history.Handled, history.Committed, history.Injected, history.Healed, history.Started}
-	for e := range h.EventsOf(kinds...) {
+	for e := range a.history.EventsOf(kinds...) {
 		switch e.Kind {
 		case history.Acknowledged, history.Handled:
 			oldest = cmp.Or(oldest, &e)
@@ -59,11 +62,11 @@ func rhythmOf(h *history.History) (r commitRhythm) {
 }
 
 // isKnown reports whether a longer watch would show nothing new.
-func (r commitRhythm) isKnown() bool { return r.isSeen || r.owed > service.LongestHold }
+func (r commitRhythm) isKnown() bool { return r.isSeen || r.owed > r.longestHold }
 
 // within returns a time within which the consumer commits, or zero if no hold is that long.
 func (r commitRhythm) within() time.Duration {
-	if r.interval > service.LongestHold {
+	if r.interval > r.longestHold {
 		return 0
 	}
 	return r.interval
@@ -74,18 +77,16 @@ func (a *aimer) watchCommits(ctx context.Context) time.Duration {
 	if a.spec.OwnOffsets || a.spec.CommitsAtClose || a.hidesAcknowledgements() || !a.hasJoined() {
 		return 0
 	}
-	defer a.startFeed()()
-	r := rhythmOf(a.history)
+	r := a.readRhythm()
 	if !r.isKnown() {
 		a.note("the kill waits to see how often the group %q commits", a.groupName)
 	}
-	for deadline := poll.In(2 * service.LongestHold); !r.isKnown() && !deadline.HasPassed(); r = rhythmOf(a.history) {
-		if a.isBlind { // The feed follows the results.
+	a.run(ctx, goal{budget: 2 * r.longestHold, feeds: true, every: max(waits.AtGroup, a.pause()), holds: func() bool {
+		r = a.readRhythm()
+		if a.isBlind && !r.isKnown() { // The feed follows the results.
 			a.env.Go(func(ctx context.Context) { _ = a.appendBurst(ctx, 1) })
 		}
-		if !poll.Sleep(ctx, max(lookInterval, a.pause())) {
-			break
-		}
-	}
+		return r.isKnown()
+	}})
 	return r.within()
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
+
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
@@ -14,18 +16,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 )
 
-const (
-	// receiveFor lets a client receive the rest of a burst, and pass it to the service's own queues.
-	receiveFor = 300 * time.Millisecond
-	// lookInterval spaces the looks at the group's position during a hold.
-	lookInterval = 200 * time.Millisecond
-	// gatherFor is the time for one message from which a consumer is taken to gather a burst by itself.
-	gatherFor = time.Second
-	// maxLateSteps bounds the steps that are tried, from the last one back. Those that follow the write cannot hold a message.
-	maxLateSteps = 3
-	// commitLead is how long before the consumer's next commit a repeated hold begins at most.
-	commitLead = time.Second
-)
+// maxLateSteps bounds the steps that are tried, from the last one back. Those that follow the write cannot hold a message.
+const maxLateSteps = 3
 
 // attempt is one way to keep the consumer from finishing a message.
 type attempt struct {
@@ -65,7 +57,7 @@ func (a *aimer) holdWork(ctx context.Context, h *service.Hold) (isHeld bool, _ e
 		}
 		if patience, isMissed := g.findMissedCommit(); isMissed {
 			g.release()
-			a.awaitCommitTimer(ctx, g.targets[0], min(commitLead, patience/2))
+			a.awaitCommitTimer(ctx, g.targets[0], min(a.scaled(waits.Commit), patience/2))
 			g = &holding{aimer: a, hold: h}
 			isHeld, err = g.try(ctx, attempt{step: attempts[0].step})
 		}
@@ -95,7 +87,7 @@ func (a *aimer) planHold(ctx context.Context, h *service.Hold) (attempts []attem
 	for i, step := range slices.Backward(s.steps) {
 		mayBeOfOther := step.IsBlind && h.HasOthers
 		if (len(attempts) < maxLateSteps || i == 0) && !mayBeOfOther {
-			attempts = append(attempts, attempt{step: &step, primes: s.took < gatherFor})
+			attempts = append(attempts, attempt{step: &step, primes: s.took < a.scaled(waits.Idle)})
 		}
 	}
 	if len(attempts) == 1 && attempts[0].step.IsBlind { // Its first hit may be a ping.
@@ -145,7 +137,7 @@ func (g *holding) begin(ctx context.Context, at attempt) error {
 	}
 	each, partitions := g.pace.burstSize()
 	if g.hold.HasOthers {
-		partitions = g.backend.partitions
+		partitions = g.traits.Partitions
 	}
 	b := g.next(each, partitions)
 	g.from = slices.Min(b.all())
@@ -157,7 +149,7 @@ func (g *holding) begin(ctx context.Context, at attempt) error {
 		return err
 	}
 	if primer != nil {
-		poll.Sleep(ctx, receiveFor)
+		poll.Sleep(ctx, g.scaled(waits.Receive))
 		primer.End()
 	}
 	g.endQuiet()
@@ -180,7 +172,7 @@ func (g *holding) prime(ctx context.Context, step aim.Step) (*aim.Shot, error) {
 	}
 	began := time.Now()
 	defer g.noteDelay(began, shot)
-	return shot, g.awaitNear(ctx, id, func() bool { return shot.HasHit() || !g.isWaiting(id) || poll.Since(began) > quietFor })
+	return shot, g.awaitNear(ctx, id, func() bool { return shot.HasHit() || !g.isWaiting(id) || poll.Since(began) > g.scaled(waits.Alone) })
 }
 
 // fire aims at the second message of a burst, which a consumer may commit together with the first.
@@ -234,7 +226,7 @@ func (g *holding) awaitHit(ctx context.Context) error {
 	began := time.Now()
 	err := g.awaitNear(ctx, g.upTo, func() bool {
 		if missed == nil && !g.isBlind && (!g.isInHand() || g.hasOvertaken(g.upTo, began)) {
-			missed = new(poll.In(gatherFor)) // A blind shot may still hit a message of the feed.
+			missed = new(poll.In(g.scaled(waits.Idle))) // A blind shot may still hit a message of the feed.
 		}
 		return g.hasHit() || missed != nil && missed.HasPassed()
 	})
@@ -253,35 +245,31 @@ func (g *holding) isInHand() bool {
 // lasts reports whether the message is still not handled at the end of the hold. That ends early once the message is committed.
 func (g *holding) lasts(ctx context.Context) (bool, error) {
 	g.owners.Record.Timeline().Add("service", "%s", g)
-	deadline := poll.In(max(g.hold.For, receiveFor))
+	deadline := poll.In(max(g.hold.For, g.scaled(waits.Receive)))
 	if g.hold.For > 0 {
 		g.positionAtHit = g.readPosition()
 	}
-	topic, _ := g.readWithoutAppending(bestEffortLimit) // Without it, the hold takes its whole time.
-	for !deadline.HasPassed() && g.isInHand() {
-		if !g.isCommitted && g.hold.For > 0 && topic != nil && g.hasUnfinishedTarget(topic) {
-			g.isCommitted = true
-			deadline = poll.In(g.timeToRetry())
-		}
-		if !poll.Sleep(ctx, min(max(lookInterval, g.pause()), max(deadline.Left(), service.AimInterval))) {
-			return false, context.Cause(ctx)
-		}
+	topic, _ := g.readWithoutAppending(waits.BestEffort) // Without it, the hold takes its whole time.
+	g.run(ctx, goal{budget: deadline.Left(), every: max(waits.AtGroup, g.pause()), holds: func() bool {
+		g.isCommitted = g.hold.For > 0 && g.isUnfinished(topic, g.targets...)
+		return g.isCommitted || !g.isInHand()
+	}})
+	if g.isCommitted {
+		g.run(ctx, goal{budget: g.timeToRetry(), holds: func() bool { return !g.isInHand() }})
+	}
+	if ctx.Err() != nil {
+		return false, context.Cause(ctx)
 	}
 	err := g.results.catchUp(ctx)
 	return g.isInHand(), err
 }
 
-func (g *holding) hasUnfinishedTarget(topic *check.Topic) bool {
-	isTarget := func(p check.Placed) bool { return slices.Contains(g.targets, p.ID) }
-	return len(g.targets) > 0 && slices.ContainsFunc(g.findUnfinished(topic), isTarget)
-}
-
 // timeToRetry returns how long it takes to see whether a service that has committed a message is still trying to store it.
 func (g *holding) timeToRetry() time.Duration {
 	if slices.ContainsFunc(g.fired, func(s *aim.Shot) bool { return s.Progress().Held > 0 }) {
-		return receiveFor
+		return g.scaled(waits.Receive)
 	}
-	return settleFor
+	return g.scaled(waits.Settle)
 }
 
 // String describes the state for the timeline.
@@ -307,7 +295,7 @@ func (g *holding) findMissedCommit() (patience time.Duration, isMissed bool) {
 	}
 	first := seq.Find(slices.Concat(seq.Map(g.fired, (*aim.Shot).Sightings)...), func(s aim.Sighting) bool { return !s.Abandoned.IsZero() })
 	patience = first.Abandoned.Sub(first.At)
-	return patience, first.IsHit && rhythmOf(g.history).within() > patience && slices.Equal(g.positionAtHit, g.readPosition())
+	return patience, first.IsHit && g.readRhythm().within() > patience && slices.Equal(g.positionAtHit, g.readPosition())
 }
 
 // awaitCommitTimer returns a time before a commit, once a message is handled. It measures the interval anew, because the history

@@ -3,10 +3,10 @@ package numbered
 import (
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
+
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/aim"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
@@ -48,7 +48,7 @@ func (a *aimer) strike(ctx context.Context, s aim.Strike) (_ *aim.Shot, follow f
 	began := time.Now()
 	if err == nil {
 		err = a.awaitNear(ctx, id, func() bool {
-			return shot.HasHit() || a.history.IsHandled(id) || a.hasOvertaken(id, began.Add(s.For+quietFor))
+			return shot.HasHit() || a.history.IsHandled(id) || a.hasOvertaken(id, began.Add(s.For+a.scaled(waits.Alone)))
 		})
 	}
 	if shot.HasHit() {
@@ -71,16 +71,15 @@ func (a *aimer) strike(ctx context.Context, s aim.Strike) (_ *aim.Shot, follow f
 func (a *aimer) follow(ctx context.Context, shot *aimedShot, isAlone bool) error {
 	defer a.startFeed()()
 	id := shot.target
-	topic, _ := a.readWithoutAppending(bestEffortLimit) // Without it, the checks find a loss later.
-	isTarget := func(p check.Placed) bool { return p.ID == id }
-	isCommitted := func() bool { return topic != nil && slices.ContainsFunc(a.findUnfinished(topic), isTarget) }
-	hasGivenUp := func() bool { return poll.Since(shot.Progress().LastHit) > shot.patience() && isCommitted() }
-	for !shot.IsSpent() && !a.history.IsHandled(id) && !hasGivenUp() && poll.Sleep(ctx, a.pause()) {
+	topic, _ := a.readWithoutAppending(waits.BestEffort) // Without it, the checks find a loss later.
+	a.run(ctx, goal{budget: unlimited, holds: func() bool {
 		if isAlone && shot.For < aim.OutlastService {
-			a.beQuiet(quietFor)
+			a.beQuiet()
 		}
-	}
-	if shot.For >= aim.OutlastService && isCommitted() {
+		hasGivenUp := poll.Since(shot.Progress().LastHit) > a.patienceWith(shot) && a.isUnfinished(topic, id)
+		return shot.IsSpent() || a.history.IsHandled(id) || hasGivenUp
+	}})
+	if shot.For >= aim.OutlastService && a.isUnfinished(topic, id) {
 		a.commitsUnstored.Store(true)
 	}
 	shot.Stop()

@@ -5,6 +5,8 @@ import (
 	"context"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/workload/backend"
+
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
@@ -13,18 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/clientcall"
-	"github.com/brokerfault/brokerfault/testenv/internal/workload/conformance/workload"
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/report"
-)
-
-const (
-	// bestEffortLimit is the timeout of the reference client's best-effort reads and appends.
-	bestEffortLimit = 5 * time.Second
-	// settleFor is the wait for acknowledgements and duplicates that are in flight.
-	settleFor = 2 * time.Second
-	// pausePerMessage spaces the attempts of a wait, each of which may look at all messages. With a fixed pause, the CPU time of
-	// waiting for a backlog would grow with its square.
-	pausePerMessage = time.Microsecond
 )
 
 // base is what all parts of a topic know. It does not change once the topic is created.
@@ -38,7 +29,8 @@ type base struct {
 	// broker is the argument of NewTopic, and nodes selects all of its nodes.
 	broker  any
 	nodes   *lease.Selection
-	backend backend
+	backend backend.Topic
+	traits  backend.Traits
 	history *history.History
 	// numberBase is [history.Promises.Base].
 	numberBase int
@@ -65,24 +57,12 @@ func (b *base) noteOnce(kind history.Kind, id history.ID, isNoted func(*history.
 
 // hidesAcknowledgements reports whether the group's position runs ahead of its acknowledgements, as with RocketMQ's
 // proxy. The position of a Kafka share group does not, because it waits for the acknowledgements.
-func (b *base) hidesAcknowledgements() bool {
-	return b.backend.kind == onRocketMQ && b.backend.store.HidesDelivered()
-}
+func (b *base) hidesAcknowledgements() bool { return b.traits.RunsAhead && b.backend.HidesDelivered() }
 
 // isInstanceAway reports whether a fault of an instance is active. That instance may hold messages which others commit
 // meanwhile, and may handle them on its return.
 func (b *base) isInstanceAway() bool {
 	return b.owners.Faults.Any(func(i *lifecycle.Injection) bool { return i.IsActive() && (i.Instance > 0 || i.PausesClient()) })
-}
-
-// holdsBefore reports whether a condition holds before ctx ends. Unlike [waiter.await], it may be called on any goroutine.
-func (b *base) holdsBefore(ctx context.Context, holds func() bool) bool {
-	for !holds() {
-		if !poll.Sleep(ctx, b.pause()) {
-			return false
-		}
-	}
-	return true
 }
 
 // implicitBudget returns the budget of a check that the case has not called itself.
@@ -91,16 +71,13 @@ func (b *base) implicitBudget() time.Duration {
 }
 
 // scaled returns a time limit as BROKERFAULT_SCALE extends it.
-func (b *base) scaled(limit time.Duration) time.Duration { return b.owners.Settings.Scaled(limit) }
-
-// limited returns the context for a request of the reference client.
-func (b *base) limited(limit time.Duration) (context.Context, context.CancelFunc) {
-	return poll.WithTimeout(b.env.Context(), b.scaled(limit))
+func (b *base) scaled[D ~int64](limit D) time.Duration {
+	return b.owners.Settings.Scaled(time.Duration(limit))
 }
 
-// pause returns the time between two attempts of a wait.
-func (b *base) pause() time.Duration {
-	return max(workload.PollInterval, time.Duration(b.history.Len())*pausePerMessage)
+// limited returns the context for a request of the reference client.
+func (b *base) limited[D ~int64](limit D) (context.Context, context.CancelFunc) {
+	return poll.WithTimeout(b.env.Context(), b.scaled(limit))
 }
 
 // noteWrite puts into the timeline what the reference client does to the topic. The format takes the topic's name.
@@ -123,16 +100,4 @@ func (b *base) find(number string) history.ID {
 func (b *base) sentAt(id history.ID) time.Time {
 	call := b.history.Query(func(s *history.State) int { return s.Record(id).Call })
 	return b.began.Add(b.history.Event(call).At)
-}
-
-// recoveryLimit returns how long a consumer with its client's default settings may handle no waiting message after a fault.
-func (b *base) recoveryLimit() time.Duration {
-	switch b.backend.kind {
-	case onPulsar:
-		return b.scaled(nackLimit)
-	case onRocketMQ:
-		return b.scaled(hiddenLimit)
-	default:
-		return b.scaled(check.ConsumerLimit)
-	}
 }

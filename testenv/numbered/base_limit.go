@@ -5,7 +5,6 @@ import (
 	"sync/atomic"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
-	"github.com/brokerfault/brokerfault/testenv/internal/support/goroutine"
 )
 
 // maxMessages bounds the memory of a topic. It is well below the largest history that faultgate judge accepts.
@@ -20,7 +19,7 @@ const excessGap = 2 * maxMessages
 // no wait fails because of the limit. Those messages are not recorded, and so cost no memory.
 type limit struct {
 	capacity int
-	// tester identifies the test's goroutine.
+	// tester is the function with which the test's goroutine has begun.
 	tester string
 	excess atomic.Int64
 }
@@ -40,10 +39,11 @@ func (b *base) findExcess(number string) int {
 	return excessGap + beyond
 }
 
-// issueExcess returns the value of a message beyond the limit. On the test's goroutine, it ends the case.
-func (b *base) issueExcess() []byte {
+// issueExcess returns the value of a message beyond the limit. entry is the caller's [goroutine.Entry]. On the test's
+// goroutine, it ends the case.
+func (b *base) issueExcess(entry string) []byte {
 	id := history.ID(excessGap + b.excess.Add(1))
-	if goroutine.ID() == b.tester {
+	if entry == b.tester {
 		b.rejectExcess()
 	}
 	return b.form.Stored(b.numberOf(id))

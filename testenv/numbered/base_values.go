@@ -25,7 +25,7 @@ func (b *base) keyOfID(id history.ID) string {
 	if at, appended := b.pace.placeOf(id); appended {
 		return fmt.Sprintf("key-%d-%d", at.partition, at.index%b.spec.Keys)
 	}
-	return fmt.Sprintf("key-%d", int(id)%(b.spec.Keys*b.backend.partitions))
+	return fmt.Sprintf("key-%d", int(id)%(b.spec.Keys*b.traits.Partitions))
 }
 
 // decode returns the number in a value, which may be the number as text. Such a text can also be valid in the case's

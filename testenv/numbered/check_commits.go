@@ -4,8 +4,9 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"sync/atomic"
 	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
@@ -14,11 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/judge"
-	"github.com/brokerfault/brokerfault/testenv/internal/workload/conformance/workload"
 )
-
-// maxQuiet bounds the part of a budget in which the topic is not fed.
-const maxQuiet = 15 * time.Second
 
 const commitAdvice = "if the consumer keeps its offsets elsewhere, set OwnOffsets in the topic's Spec; " +
 	"if it commits only when it closes, set CommitsAtClose; if it commits rarely, raise the budget"
@@ -53,12 +50,12 @@ func (t *Topic) expectFirstCommit(topic *check.Topic) (await func()) {
 		handled := t.onlyHandled(topic)
 		return func() {
 			t.report.T.Helper()
-			t.awaitCommitted(handled, max(deadline.Left(), workload.PollInterval))
+			t.awaitCommitted(handled, goal{budget: deadline.Left()})
 		}
 	}
 	floor := handledUpTo(topic)
 	return func() {
-		poll.Sleep(t.env.Context(), deadline.Left())
+		t.await(goal{budget: deadline.Left()})
 		t.results.awaitResults()
 		t.history.Append(history.Event{Kind: history.Floor, Offsets: floor})
 	}
@@ -66,7 +63,7 @@ func (t *Topic) expectFirstCommit(topic *check.Topic) (await func()) {
 
 // onlyHandled returns a read without the messages that are not handled yet.
 func (t *Topic) onlyHandled(topic *check.Topic) *check.Topic {
-	partitions := make([][]history.Stored, t.backend.partitions)
+	partitions := make([][]history.Stored, t.traits.Partitions)
 	return check.Record(t.history, 0, topic.Query(func(v *check.View) [][]history.Stored {
 		for p := range v.Deliverable() {
 			if len(p.Deliveries) > 0 {
@@ -97,25 +94,27 @@ func handledUpTo(topic *check.Topic) []int64 {
 	})
 }
 
-// awaitCommitted waits until the handled messages of a read are committed, and returns the latest result. A result without
-// violations is final, because a consumer that is behind soon owes the next message that it handles.
-func (t *Topic) awaitCommitted(topic *check.Topic, limit time.Duration) check.Result {
+// awaitCommitted runs the loop until the handled messages of a read are committed, and returns the result of that rule, or nil
+// if they are not. The first such result is final, because a consumer that is behind soon owes the next message that it handles.
+func (t *Topic) awaitCommitted(topic *check.Topic, g goal) (paid *check.Result) {
 	t.report.T.Helper()
-	var paid atomic.Pointer[check.Result]
-	t.await(limit, func() bool {
-		paid.Store(t.findPaid(topic))
-		return paid.Load() != nil
-	})
-	t.updatePosition()
-	if result := paid.Load(); result != nil {
-		return *result
+	g.holds = func() bool {
+		paid = t.findPaid(topic)
+		return paid != nil
 	}
-	return topic.Evaluate(check.ConsumerCommits.Saying(commitsClaim))
+	t.await(g)
+	t.updatePosition()
+	if paid == nil {
+		paid = t.findPaid(topic)
+	}
+	return paid
 }
 
 // findPaid returns the result of the rule of commits if the handled messages of a read are committed, and otherwise nil.
 func (t *Topic) findPaid(topic *check.Topic) *check.Result {
-	t.noteAcknowledgements(topic)
+	if !topic.Holds(check.ConsumerCommits) {
+		t.noteAcknowledgements(topic)
+	}
 	if result := topic.Glance(check.ConsumerCommits.Saying(commitsClaim)); len(result.Violations) == 0 {
 		return &result
 	}
@@ -140,15 +139,15 @@ func (t *Topic) awaitCommits(limit time.Duration, ahead *headStart) *debt {
 	defer t.owners.Record.Announce(commitsClaim)()
 	began := time.Now()
 	shortest := t.scaled(judge.CommitLimit)
-	quiet := max(shortest, min(limit/2, t.scaled(maxQuiet)))
-	resume := t.pauseFeed()
+	quiet := max(shortest, min(limit/2, t.scaled(waits.Quiet)))
+	resume := t.pauseFeed(waits.BestEffort)
 	defer resume()
 	topic := t.readNow()
 	if topic == nil {
 		return nil
 	}
-	result := t.awaitCommitted(topic, quiet)
-	if len(result.Violations) > 0 {
+	paid := t.awaitCommitted(topic, goal{budget: quiet})
+	if paid == nil {
 		switch behind, n := t.confirmBehind(topic, max(limit, quiet)); {
 		case n == 1:
 			return t.debtOf(behind, "each commit stays one message behind, as if it named the last offset in place of the next one")
@@ -157,11 +156,10 @@ func (t *Topic) awaitCommits(limit time.Duration, ahead *headStart) *debt {
 		}
 		resume()
 		t.noteWrite("feeds %q until the group has committed")
-		defer t.startFeed()()
-		result = t.awaitCommitted(topic, max(shortest, limit-quiet))
+		paid = t.awaitCommitted(topic, goal{budget: max(shortest, limit-quiet), feeds: true})
 	}
-	if len(result.Violations) == 0 {
-		return &debt{result: result}
+	if paid != nil {
+		return &debt{result: *paid}
 	}
 	return t.debtOf(topic, fmt.Sprintf("the commits are incomplete after %v", poll.Since(began).Round(time.Second)))
 }
@@ -175,10 +173,10 @@ func (t *Topic) owesCommits() bool {
 		return false
 	}
 	isJoined := t.hasJoined()
-	groups := t.owners.Leases.Tally().GroupsOf(t.topicOnTheWire())
+	groups := t.backend.Groups()
 	others := seq.Filter(groups, func(name string) bool { return name != t.groupName })
 	switch err := t.group.err.Load(); {
-	case t.hidesAcknowledgements() && (requests.Unreadable || requests.Forgets):
+	case t.hidesAcknowledgements() && !t.followsDeliveries():
 		t.owners.Judge.NotChecked(check.ConsumerCommits.ID, unfollowed)
 	case t.position() == nil && err != nil && *err != nil:
 		t.owners.Judge.NotChecked(check.ConsumerCommits.ID, (*err).Error()+"; keep the group's position readable, or set OwnOffsets")
@@ -195,7 +193,7 @@ func (t *Topic) owesCommits() bool {
 // one, and then owes as many as before for the whole limit, confirmBehind returns the read that shows this, and their number.
 func (t *Topic) confirmBehind(topic *check.Topic, limit time.Duration) (*check.Topic, int) {
 	t.report.T.Helper()
-	partitions := seq.Group(placedWhere(topic, (*check.View).IsOwed), partitionOf)
+	partitions := seq.Group(topic.Select((*check.View).IsOwed), partitionOf)
 	tail := seq.Find(partitions, func(owed []check.Placed) bool {
 		records := topic.Read.Partitions[owed[0].Partition]
 		return owed[len(owed)-1].ID == records[len(records)-1].ID
@@ -213,18 +211,18 @@ func (t *Topic) confirmBehind(topic *check.Topic, limit time.Duration) (*check.T
 		return nil, 0
 	}
 	keepsDistance := func() bool {
-		owed := placedWhere(later, func(v *check.View, p check.Placed) bool { return p.Partition == partition && v.IsOwed(p) })
+		owed := later.Select(func(v *check.View, p check.Placed) bool { return p.Partition == partition && v.IsOwed(p) })
 		return len(owed) == len(tail) && owed[0].ID != tail[0].ID
 	}
 	first := t.scaled(judge.CommitLimit) // A longer tail is mostly an incomplete batch, which one message does not complete.
 	if len(tail) == 1 {
 		first = limit
 	}
-	t.await(first, func() bool {
+	t.await(goal{budget: first, holds: func() bool {
 		t.noteAcknowledgements(later)
-		return keepsDistance() || len(later.Glance(check.ConsumerCommits).Violations) == 0 && countStored(later, isUnhandled) == 0
-	})
-	if keepsDistance() && len(t.awaitCommitted(later, limit).Violations) > 0 && keepsDistance() {
+		return keepsDistance() || later.Holds(check.ConsumerCommits) && countStored(later, isUnhandled) == 0
+	}})
+	if keepsDistance() && t.awaitCommitted(later, goal{budget: limit}) == nil && keepsDistance() {
 		return later, len(tail)
 	}
 	return nil, 0
@@ -242,7 +240,7 @@ func (t *Topic) debtOf(topic *check.Topic, when string) *debt {
 		c.Hint = seq.When(!t.spec.CommitsAtClose, commitAdvice)
 		result = topic.Evaluate(c)
 	}
-	owed := placedWhere(topic, (*check.View).IsOwed)
+	owed := topic.Select((*check.View).IsOwed)
 	if len(result.Violations) == 0 || len(owed) == 0 {
 		return &debt{result: topic.Evaluate(result.Check)}
 	}
@@ -250,8 +248,7 @@ func (t *Topic) debtOf(topic *check.Topic, when string) *debt {
 		owed = slices.Concat(owed[i:], owed[:i]) // All lines of the failure cite the same message.
 	}
 	err := fmt.Errorf("%s; %w", when, t.report.Describe(result))
-	inBatch := seq.Count(owed, func(p check.Placed) bool { return p.Offset == owed[0].Offset })
-	if inBatch > 1 && t.backend.kind == onPulsar {
+	if inBatch := countBatch(owed); inBatch > 1 {
 		err = fmt.Errorf("%w; the first %d are one batch, which a client may acknowledge only as a whole", err, inBatch)
 	}
 	signs := t.aboutMessage(t.facts(topic).ofDebt(owed), topic, owed[0].ID)
@@ -264,32 +261,8 @@ func (t *Topic) noteFloor() {
 	t.updatePosition()
 	position := t.position()
 	if t.hidesAcknowledgements() {
-		for id, m := range t.dispatched() {
-			// A late acknowledgement may succeed although the broker is about to deliver the message again.
-			if id > 0 && !m.Acknowledged.IsZero() && m.Due.Sub(m.Acknowledged) > settleFor {
-				t.noteOnce(history.AckConfirmed, history.ID(id), func(r *history.Record) bool { return r.AckConfirmed > 0 })
-			}
-		}
+		_ = t.noteConfirmations() // The links have these, so no request can fail.
 	}
 	t.results.awaitResults()
 	t.history.Append(history.Event{Kind: history.Floor, Offsets: position})
-}
-
-// commitsWhileQuiet pauses the feed, and returns the result of the group's commits. It is nil if ctx ends before they are complete.
-func (t *Topic) commitsWhileQuiet(ctx context.Context) (paid *check.Result) {
-	t.supply.isFeedPaused.Store(true)
-	defer t.supply.isFeedPaused.Store(false)
-	if !t.holdsBefore(ctx, func() bool { return t.supply.feeders.Load() == 0 }) {
-		return nil
-	}
-	read, err := t.readWithoutAppending(bestEffortLimit)
-	if err != nil {
-		return nil
-	}
-	topic := check.Record(t.history, 0, read.Read.Partitions)
-	t.holdsBefore(ctx, func() bool {
-		paid = t.findPaid(topic)
-		return paid != nil
-	})
-	return paid
 }

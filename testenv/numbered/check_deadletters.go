@@ -1,11 +1,12 @@
 package numbered
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/pulsar/wire"
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
@@ -44,20 +45,19 @@ func (t *Topic) awaitDeadLetters(topic *check.Topic, c check.Check, limit time.D
 	t.report.T.Helper()
 	defer t.owners.Record.Announce(c.Text)()
 	t.releaseCompacted(topic)
-	_, err := poll.Until(t.env.Context(), poll.Options{Budget: limit, Every: deadLetterInterval}, func(ctx context.Context) error {
-		if err := t.readDeadLetters(ctx); err != nil {
-			return err
+	ctx, cancel := poll.WithTimeout(t.env.Context(), limit)
+	defer cancel()
+	_, isDecided := t.await(goal{budget: limit, every: waits.AtDeadLetters, holds: func() bool {
+		if t.readDeadLetters(ctx) != nil {
+			return false
 		}
-		result := topic.Glance(c)
-		if t.deadLetters.unknownVaries.Load() && t.countIfAllUnknown() >= len(result.Violations) {
-			return nil // Each poison message may have arrived, in a form that the case cannot read.
-		}
-		return result.Err()
-	})
-	if err != nil { // The limit may have interrupted the last read.
+		// Each poison message may have arrived, in a form that the case cannot read.
+		return topic.Holds(c) || t.deadLetters.unknownVaries.Load() && t.countIfAllUnknown() >= len(topic.Glance(c).Violations)
+	}})
+	if !isDecided { // The limit may have interrupted the last read.
 		t.withReference(t.readDeadLetters)
 	}
-	if t.deadLetters.lacksOrigin.Load() {
+	if t.deadLetters.LacksOrigin.Load() {
 		t.rejectSharedDeadLetters()
 	}
 	return !t.owners.Judge.HasFailures()
@@ -145,7 +145,7 @@ func (t *Topic) explainMissingDeadLetters(
 	}
 	err := fmt.Errorf("after %v, %w%s", limit, t.describeMissingDeadLetters(*result), proof)
 	switch {
-	case t.backend.kind == onRocketMQ && len(lost) == 0:
+	case t.traits.MovesDeadLetters && len(lost) == 0:
 		c.Hint = "if the consumer's retries take longer, raise the budget, or limit them: a remoting consumer has a setting of its own"
 	case t.countDeadLetters() == 0:
 		c.Hint = fmt.Sprintf("%q is empty: if the consumer uses another topic, set DeadLetters in the topic's Spec; "+
@@ -159,43 +159,24 @@ func (t *Topic) explainMissingDeadLetters(
 // findLostPoison returns the poison messages without a dead letter that the broker will not deliver again.
 func (t *Topic) findLostPoison(topic *check.Topic) []check.Placed {
 	// A consumer also commits a message that waits in a retry topic, as all of RocketMQ's remoting protocol do.
-	if f := t.facts(topic); f.usesRetries || f.kind == onRocketMQ && !f.hides {
+	if f := t.facts(topic); f.usesRetries || t.traits.MovesDeadLetters && !f.hides {
 		return nil
 	}
-	var position []int64
-	if !t.hidesAcknowledgements() {
-		t.updatePosition()
-		position = t.position()
-	}
-	isAcknowledged := setOf(t.readDeliveries().acknowledged(topic, position))
-	return placedWhere(topic, func(_ *check.View, p check.Placed) bool {
-		return p.LacksDeadLetter() && (isAcknowledged[p.ID] || p.Below(position))
-	})
+	t.updatePosition()
+	t.noteAcknowledgements(topic)
+	return topic.Select(func(v *check.View, p check.Placed) bool { return p.LacksDeadLetter() && v.IsCommitted(p) })
 }
 
 // judgeFalseDeadLetters checks that the dead-letter topic has no healthy message.
 func (t *Topic) judgeFalseDeadLetters(topic *check.Topic) bool {
 	t.report.T.Helper()
 	c := check.ConsumerNoFalseDeadLetter
-	handled := map[history.ID]int{}
-	suspects := placedWhere(topic, func(_ *check.View, p check.Placed) bool {
-		isSuspect := p.DeadLetters > 0 && len(p.Deliveries) > 0
-		if isSuspect {
-			handled[p.ID] = len(p.Deliveries)
-		}
-		return isSuspect
-	})
-	countsDeliveries := t.backend.kind == onPulsar || t.backend.store.HidesDelivered()
-	if requests := t.owners.Leases.Tally().Read(); len(suspects) > 0 && countsDeliveries && (requests.Unreadable || requests.Forgets) {
+	suspects := topic.Select(func(_ *check.View, p check.Placed) bool { return p.DeadLetters > 0 && len(p.Deliveries) > 0 })
+	if len(suspects) > 0 && (t.traits.Pushes || t.backend.HidesDelivered()) && !t.followsDeliveries() {
 		t.owners.Judge.NotChecked(c.ID, unfollowed)
 		return true
 	}
-	delivered := t.readDeliveries()
-	for _, p := range suspects {
-		if delivered.of(p).Deliveries >= max(2, handled[p.ID]) {
-			t.noteOnce(history.Redelivered, p.ID, func(r *history.Record) bool { return r.Redelivered })
-		}
-	}
+	t.backend.Deliveries().RecordRedeliveries(t.history, suspects)
 	return t.judgeWith(topic, c, t.signsOfDeadLetter)
 }
 
@@ -203,7 +184,7 @@ func (t *Topic) judgeFalseDeadLetters(topic *check.Topic) bool {
 // the links do not follow a message into the dead-letter topic.
 func (t *Topic) signsOfDeadLetter(topic *check.Topic, id history.ID) verdict.Signs {
 	signs := verdict.Signs{Unexplained: "the run does not show which dead letters the consumer has asked the broker to store"}
-	if t.backend.kind != onRocketMQ { // Only RocketMQ's brokers move messages themselves.
+	if !t.traits.MovesDeadLetters {
 		signs.CaseOmission = signs.Unexplained
 	}
 	return t.aboutMessage(signs, topic, id)

@@ -5,6 +5,9 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
+
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 )
@@ -21,63 +24,68 @@ func (t *Topic) requireNewRead(a allowance) *check.Topic {
 	return topic
 }
 
-// awaitHandled checks that all messages of topic are handled within the limit, and fails sooner if the consumer can no longer
+// awaitHandled checks that all messages of topic are handled within an allowance, and fails sooner if the consumer can no longer
 // pass. It returns false if topic is nil.
 func (t *Topic) awaitHandled(topic *check.Topic, a allowance) (took time.Duration, isComplete bool) {
 	t.report.T.Helper()
 	if topic == nil {
 		return 0, false
 	}
-	limit := a.limit
-	began := time.Now()
-	isDone := func() bool { return len(topic.Glance(check.ConsumerComplete).Violations) == 0 }
-	isInVain := t.watchOvertaken(topic)
-	hasProgressed := a.watchProgress(topic)
-	isStillDone := func() bool {
+	c := check.ConsumerComplete
+	var lost history.ID
+	isOvertaken := t.watchOvertaken(topic)
+	review := atMostEvery(max(waits.AtTopic, 4*t.pause()), func() {
 		t.report.T.Helper()
-		if !isDone() {
-			return false
+		t.recordExcuses(topic)
+		lost = t.findLost(topic)
+		a.isCutShort = lost == 0 && isOvertaken()
+	})
+	g := goal{budget: a.limit, holds: func() bool {
+		t.report.T.Helper()
+		review()
+		if topic.Holds(c) {
+			t.results.requireResults() // A result may have disappeared since the latest read.
 		}
-		t.results.requireResults() // A result may have disappeared since the latest read.
-		return isDone()
+		return topic.Holds(c) || lost != 0 || a.isCutShort
+	}}
+	if a.precedesRestart {
+		g.remaining = func() int { return countStored(topic, isUnhandled) }
 	}
-	for left := limit; left > 0 && !isStillDone() && t.env.Context().Err() == nil; left = limit - poll.Since(began) {
-		t.releaseDiscarded(topic)
-		t.pollDeadLetters()
-		t.await(min(left, max(time.Second, 4*t.pause())), isDone)
-		t.releaseCompacted(topic)
-		if hasProgressed() {
-			began = time.Now()
-		}
-		if poll.Since(began) >= limit && limit == a.limit {
-			limit += t.timeHidden(topic).Round(time.Second)
-		}
-		if id := t.findLost(topic); id != 0 {
-			t.env.Note("the wait ends early: the consumer has committed the message %s, and no longer tries to store it", t.fullName(id))
-			limit = min(limit, max(time.Second, poll.Since(began).Round(time.Second)))
-			break
-		}
-		if isInVain() {
-			t.env.Note("the wait ends early: the handler and the group have passed a message, and order is required")
-			limit = min(limit, poll.Since(began).Round(time.Second))
-			a.isCutShort = true
-			break
-		}
+	t.releaseDiscarded(topic)
+	took, isDecided := t.await(g)
+	if !isDecided {
+		g.budget = t.timeHidden(topic)
+		more, _ := t.await(g)
+		took += more
 	}
-	took = min(limit, poll.Since(began))
-	if !isDone() {
+	if !topic.Holds(c) {
 		t.results.requireResults()
-		t.excuseDeadLetters()
+		t.recordExcuses(topic)
 	}
-	result := topic.Evaluate(check.ConsumerComplete)
-	if len(result.Violations) == 0 {
-		return took, t.report.ConcludeWithResult(check.ConsumerComplete, &result, nil)
+	result := topic.Evaluate(c)
+	switch {
+	case len(result.Violations) == 0:
+		return took, t.report.ConcludeWithResult(c, &result, nil)
+	case lost != 0:
+		t.env.Note("the wait ends early: the consumer has committed the message %s, and no longer tries to store it", t.fullName(lost))
+	case a.isCutShort:
+		t.env.Note("the wait ends early: the handler and the group have passed a message, and order is required")
 	}
 	if !t.history.Query(hasDeliveries) {
 		t.rejectUnknownHandled(topic)
 	}
-	a.limit = limit
+	if isDecided || g.budget > 0 {
+		a.limit = took.Round(time.Second)
+	}
 	return took, t.reportUnhandled(topic, result, a)
+}
+
+// recordExcuses frees the consumer from the messages of a read that have left the topic or gone to its dead letters for a good reason.
+func (t *Topic) recordExcuses(topic *check.Topic) {
+	t.report.T.Helper()
+	t.releaseDiscarded(topic)
+	t.excuseDeadLetters()
+	t.releaseCompacted(topic)
 }
 
 // allowance is the budget of a wait for the consumer.
@@ -89,23 +97,9 @@ type allowance struct {
 	isCutShort bool
 }
 
-// watchProgress returns a function that reports whether the budget of a wait for the messages of topic begins again.
-func (a allowance) watchProgress(topic *check.Topic) func() bool {
-	if !a.precedesRestart {
-		return func() bool { return false }
-	}
-	left := countStored(topic, isUnhandled)
-	return func() bool {
-		former := left
-		left = countStored(topic, isUnhandled)
-		return left < former
-	}
-}
-
 // awaitConsumer waits until the consumer reads every partition, and has caught up with what was fed before its start.
 func (t *Topic) awaitConsumer() {
 	t.report.T.Helper()
-	limit := t.scaled(check.ConsumerLimit)
 	t.results.requireResults()
 	hasUnknown := func() bool { return t.history.Query(hasUnknownValues) }
 	t.report.Within(check.ConsumerStarts, check.UsualLimit, nil, func(ctx context.Context) error {
@@ -124,14 +118,14 @@ func (t *Topic) awaitConsumer() {
 	// The backlog of Append should still exist when the fault begins.
 	if !t.supply.appended {
 		// The check of duplicates needs more than the first message.
-		poll.Sleep(t.env.Context(), time.Until(t.pace.lastReached().Add(time.Second)))
-		t.await(limit, t.pace.isSettled)
+		t.await(goal{budget: t.scaled(waits.Warm) - poll.Since(t.pace.lastReached())})
+		t.awaitThat(check.ConsumerLimit, t.pace.isSettled)
 	}
 }
 
 func (t *Topic) reachesAllPartitions(context.Context) error {
 	if p := t.pace.firstUnreached(); p >= 0 {
-		if err := t.waiter.appends.check(p, t.scaled(check.UsualLimit)); err != nil {
+		if err := t.appends.check(p, t.scaled(check.UsualLimit)); err != nil {
 			return err
 		}
 		work := t.describeWork()
@@ -146,23 +140,13 @@ func (t *Topic) reachesAllPartitions(context.Context) error {
 	return nil
 }
 
-// handlesNewRead reports whether the consumer handles all messages, and a new one in each partition, before ctx ends.
-func (t *Topic) handlesNewRead(ctx context.Context) bool {
-	// A canceled append might still be stored, after a later one.
-	reading, cancel := t.limited(check.UsualLimit + t.reference.timeToRead())
-	defer cancel()
-	topic, err := t.reference.Peek(reading)
-	return err == nil && t.holdsBefore(ctx, func() bool { return len(topic.Glance(check.ConsumerComplete).Violations) == 0 })
-}
-
 // requireRunningConsumer ends the case without a verdict if its consumer handles nothing any more, because the test
 // function may have closed it on its return.
 func (t *Topic) requireRunningConsumer() {
 	t.report.T.Helper()
 	before := t.results.handlings.Load()
 	isRunning := func() bool { return t.results.handlings.Load() > before }
-	defer t.startFeed()()
-	t.await(t.implicitBudget(), isRunning)
+	t.await(goal{holds: isRunning, budget: t.implicitBudget(), feeds: true})
 	t.results.requireResults()
 	if isRunning() {
 		return

@@ -1,11 +1,10 @@
 package numbered
 
 import (
-	"context"
 	"fmt"
-	"sync"
-	"sync/atomic"
 	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
@@ -15,12 +14,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/judge"
 )
 
-// shareLimit is how long an instance gets to receive its share of the messages. It covers both rounds of a cooperative
-// rebalance.
-const shareLimit = 20 * time.Second
-
-// instances follows the instances of the services that use a topic. Apart from handlers, it belongs to the
-// test's goroutine.
+// instances follows the instances of the services that use a topic. It belongs to the test's goroutine.
 type instances struct {
 	// away has the instances that a fault has hit, until they are seen to have returned.
 	away []absence
@@ -28,8 +22,6 @@ type instances struct {
 	members int
 	// settledAt is when a check has last waited for the group to settle.
 	settledAt time.Time
-	// handlers has the origin of each service that is known to have called Handled.
-	handlers sync.Map
 }
 
 type absence struct {
@@ -53,7 +45,7 @@ func (t *Topic) prepareAbsence(next lifecycle.Fault) {
 		mayWork := instance.ClientCounts().Connected > 0 && counted.Read().Unreadable
 		return asks || mayWork || counted.MessagesOfInstance(next.Instance) > 0
 	}
-	t.await(t.scaled(shareLimit), isAtWork)
+	t.awaitThat(waits.Share, isAtWork)
 	if instance.ClientCounts().Connected == 0 {
 		t.owners.Reject("instance %d has not connected, so its fault would prove nothing: start an instance of the service "+
 			"with the addresses of NewInstance before the fault", next.Instance)
@@ -62,13 +54,7 @@ func (t *Topic) prepareAbsence(next lifecycle.Fault) {
 		t.owners.Reject("instance %d has got no message of %q, so its fault would prove nothing: call Feed, and set Partitions "+
 			"in the topic's Spec to at least the number of instances", next.Instance, t.name)
 	}
-	var members atomic.Int64
-	t.withReference(func(context.Context) error {
-		n, err := t.countConsumers()
-		members.Store(int64(n))
-		return err
-	})
-	t.away = append(t.away, absence{instance, len(t.owners.Faults.All()), int(members.Load())})
+	t.away = append(t.away, absence{instance, len(t.owners.Faults.All()), t.requireGroup(t.began).Listed})
 }
 
 // requireReturns checks that each instance whose fault is over has returned to the group, because the others would hide its
@@ -89,7 +75,7 @@ func (t *Topic) requireReturns(limit time.Duration) {
 		counted := t.owners.Leases.Tally()
 		before := counted.MessagesOfInstance(number)
 		works := func() bool { return counted.MessagesOfInstance(number) > before }
-		t.await(t.scaled(judge.MeetLimit), works)
+		t.awaitThat(judge.MeetLimit, works)
 		t.env.Note("instance %d has returned%s", number, seq.When(!works(), ", and gets no messages, like a standby"))
 	}
 }
@@ -100,26 +86,19 @@ func (t *Topic) requireReturn(a absence, limit time.Duration) bool {
 	c := check.ConsumerResumes.Saying(fmt.Sprintf("instance %d returns to its group", a.instance.Instance()))
 	c.Symptom = evidence.Stall
 	defer t.owners.Record.Announce(c.Text)()
-	var latest atomic.Pointer[string] // It says what the instance has not done yet, or is empty.
-	latest.Store(new("has exchanged nothing with the broker since its fault ended"))
-	read := func(context.Context) error {
-		if a.instance.Traffic().Exchanged <= ended {
-			return nil
-		}
-		n, err := t.countConsumers()
-		if err == nil {
-			absent := fmt.Sprintf("has not rejoined its group, which has %d of its %d members", n, a.members)
-			latest.Store(new(seq.When(n < a.members, absent)))
-		}
-		return err
-	}
+	hasExchanged := func() bool { return a.instance.Traffic().Exchanged > ended }
 	// The first return counts. A later reading may find the group in another rebalance.
-	t.await(limit, func() bool { return read(t.env.Context()) == nil && *latest.Load() == "" })
-	if *latest.Load() != "" { // The latest request may have failed, which says nothing about the instance.
-		t.withReference(read)
+	_, hasReturned := t.await(goal{budget: limit, holds: func() bool {
+		n, err := t.countConsumers()
+		return hasExchanged() && err == nil && n >= a.members
+	}})
+	why := "has exchanged nothing with the broker since its fault ended"
+	if !hasReturned && hasExchanged() { // The latest request may have failed, which says nothing about the instance.
+		n := t.requireGroup(t.began).Listed
+		hasReturned = n >= a.members
+		why = fmt.Sprintf("has not rejoined its group, which has %d of its %d members", n, a.members)
 	}
-	why := *latest.Load()
-	if why == "" {
+	if hasReturned {
 		return t.report.Conclude(c, nil)
 	}
 	defer t.takeWitness()()
@@ -137,7 +116,7 @@ func (t *Topic) prepareTakeover(next lifecycle.Fault) {
 		n, err := t.countConsumers()
 		return n == 1 && err == nil
 	}
-	t.await(t.scaled(shareLimit), func() bool { return !isAlone() })
+	t.awaitThat(waits.Share, func() bool { return !isAlone() })
 	if isAlone() {
 		t.owners.Reject("the group %q has one member, so no other can take over while %s: start a second consumer before the fault, "+
 			"or give the fault a duration with For", t.groupName, next.Name)

@@ -7,10 +7,12 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
+	"github.com/brokerfault/brokerfault/testenv/internal/workload/backend"
+
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
-	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
@@ -19,23 +21,16 @@ import (
 
 // The members that work hide an instance that is not in the group, so the checks compare the group with the running services.
 
-// noteHandler records that the calling goroutine's service is a consumer of the topic.
-func (t *Topic) noteHandler() {
-	if r := t.owners.Services.Starter(); r != nil {
-		t.handlers.LoadOrStore(r.Origin(), true)
-	}
-}
-
+// isHandledBy reports whether an instance's service, or one that has the same origin, is known to have called Handled.
 func (t *Topic) isHandledBy(i *service.Instance) bool {
-	_, is := t.handlers.Load(i.Runner.Origin())
-	return is
+	return t.deployments.hasConsumer(func(r *service.Runner) bool { return r != nil && r.Origin() == i.Runner.Origin() })
 }
 
 // possibleMembers returns the running instances, without those of the services that have only sent messages.
 func (t *Topic) possibleMembers() []*service.Instance {
 	topics := allTopics(t.owners)
 	return seq.Filter(t.owners.Services.Running(), func(i *service.Instance) bool {
-		sends := slices.ContainsFunc(topics, func(other *Topic) bool { return other.producer.producers.has(i.Runner.Origin()) })
+		sends := slices.ContainsFunc(topics, func(other *Topic) bool { return other.sends.has(i.Runner.Origin()) })
 		return !sends || slices.ContainsFunc(topics, func(other *Topic) bool { return other.isHandledBy(i) })
 	})
 }
@@ -49,89 +44,83 @@ func (t *Topic) noteMembers() {
 	t.members = 0
 	if running := t.possibleMembers(); len(running) > 1 {
 		// A former instance may have left its connection open, but has sent nothing since the start of the latest one.
-		g := t.readGroup(t.startOf(running[len(running)-1]))
-		t.members = min(g.members, len(running)) // Without the number, no instance is known to be missing.
+		g, _ := t.readGroup(t.startOf(running[len(running)-1])) // Without the number, no instance is known to be missing.
+		t.members = min(g.Members, len(running))
 	}
-}
-
-// countReturned returns a number that is at least that of the group's members. RocketMQ does not list the consumers of its proxy,
-// so a member there has to have asked for messages since a time.
-func (t *Topic) countReturned(since time.Time) (int, error) {
-	if t.backend.kind == onRocketMQ {
-		return t.owners.Leases.Tally().Membership(tally.Source{Group: t.groupName}, since).Connections, nil
-	}
-	return t.countConsumers()
 }
 
 // requireMembers checks that the group has as many instances as before the fault. A fault of the case's own may have
 // stopped one.
-func (t *Topic) requireMembers(w *groupWatch, limit time.Duration) bool {
-	t.report.T.Helper()
-	if t.owners.Faults.AnyActive() {
+func (w *groupWatch) requireMembers() bool {
+	w.report.T.Helper()
+	if w.owners.Faults.AnyActive() {
 		return true
 	}
-	before := t.members
-	t.members = 0
-	if before < 2 || !t.owners.Faults.AreKnown() || t.spec.ShortSessions {
+	before := w.members
+	w.members = 0
+	if before < 2 || !w.owners.Faults.AreKnown() || w.spec.ShortSessions {
 		return true
 	}
-	var members atomic.Int64
-	count := func(context.Context) error {
-		n, err := t.countReturned(w.since())
-		members.Store(int64(n))
-		return err
+	isComplete := func(g backend.Group, err error) bool {
+		return err == nil && g.AtMost >= min(before, len(w.possibleMembers()))
 	}
-	isComplete := func() bool { return int(members.Load()) >= min(before, len(t.possibleMembers())) }
-	limit = t.patience(limit)
-	for deadline := poll.In(limit); !deadline.HasPassed(); {
-		if count(t.env.Context()) == nil && isComplete() || !w.pause() {
-			return true
-		}
+	limit := w.patience(w.limit)
+	if w.awaitGroup(limit, isComplete) {
+		return true
 	}
-	t.withReference(count) // The latest request may have failed, which says nothing about the instances.
-	if isComplete() || t.owners.Judge.HasFailures() {
-		return isComplete()
+	g := w.requireGroup(w.since) // The latest request may have failed, which says nothing about the instances.
+	if isComplete(g, nil) || w.owners.Judge.HasFailures() {
+		return isComplete(g, nil)
 	}
 	c := check.ConsumerResumes.Saying("each instance returns to its group")
 	c.Symptom = evidence.Stall
-	err := fmt.Errorf("after %v, the group %q has %d of the %d members that it had before the fault",
-		limit, t.groupName, members.Load(), before)
-	defer t.takeWitness()()
-	return t.report.Conclude(c, judge.WithSigns(omission("an instance is running, and has not rejoined its group"), err))
+	err := fmt.Errorf("after %v, the group %q has %d of the %d members that it had before the fault", limit, w.groupName, g.AtMost, before)
+	defer w.takeWitness()()
+	return w.report.Conclude(c, judge.WithSigns(omission("an instance is running, and has not rejoined its group"), err))
+}
+
+// requireGroup is [base.readGroup], and fails the reference client if the broker does not describe the group.
+func (t *Topic) requireGroup(since time.Time) backend.Group {
+	t.report.T.Helper()
+	var latest atomic.Pointer[backend.Group]
+	latest.Store(new(backend.Group))
+	t.withReference(func(context.Context) error {
+		g, err := t.readGroup(since)
+		latest.Store(&g)
+		return err
+	})
+	return *latest.Load()
 }
 
 // awaitNewInstance waits until the latest instance has joined a group, or the broker has turned it away as a standby. A
 // service may have nothing to do with the topic, so only an instance that ScaleOut has added to a consumer must join.
-func (t *Topic) awaitNewInstance(w *groupWatch, limit time.Duration) {
-	t.report.T.Helper()
-	instances := t.possibleMembers()
-	if len(instances) < 2 || len(w.read().joins) == 0 {
+func (w *groupWatch) awaitNewInstance() {
+	w.report.T.Helper()
+	instances := w.possibleMembers()
+	if len(instances) < 2 {
 		return
 	}
 	latest := instances[len(instances)-1]
 	origin := latest.Runner.Origin()
 	isOnlyService := seq.All(instances, func(i *service.Instance) bool { return i.Runner.Origin() == origin })
-	mustJoin := latest.Runner != origin && (isOnlyService || t.isHandledBy(latest))
-	started := t.startOf(latest)
-	counted := t.owners.Leases.Tally()
-	for deadline := poll.In(t.patience(limit)); !deadline.HasPassed(); {
+	mustJoin := latest.Runner != origin && (isOnlyService || w.isHandledBy(latest))
+	started := w.startOf(latest)
+	counted := w.owners.Leases.Tally()
+	limit := w.patience(w.limit)
+	isPlaced := w.awaitGroup(limit, func(g backend.Group, _ error) bool {
 		isStandby := !counted.Read().TurnedAway().Before(started)
 		hasJoined := !counted.LatestJoin().Before(started)
-		isLate := poll.Since(started) > t.scaled(shareLimit)
-		hasEnded := !slices.Contains(t.owners.Services.Running(), latest)
-		switch {
-		case isStandby, hasEnded, isLate && (hasJoined || !mustJoin):
-			return
-		case hasJoined && t.countAllMembers(w) >= len(instances):
-			return
+		isLate := poll.Since(started) > w.scaled(waits.Share)
+		hasEnded := !slices.Contains(w.owners.Services.Running(), latest)
+		if len(g.Joins) == 0 || isStandby || hasEnded || isLate && (hasJoined || !mustJoin) {
+			return true
 		}
-		if !w.pause() {
-			return
-		}
+		return hasJoined && w.countAllMembers() >= len(instances)
+	})
+	if !isPlaced && w.env.Context().Err() == nil {
+		w.owners.Reject("the new instance has not joined the group %q within %v, so it has got no message, and its start proves nothing: "+
+			"let each instance of the service open its own consumer; if it needs longer to start, raise the budget", w.groupName, limit)
 	}
-	t.owners.Reject("the new instance has not joined the group %q within %v, so it has got no message, and its start proves nothing: "+
-		"let each instance of the service open its own consumer; if it needs longer to start, raise the budget",
-		t.groupName, t.patience(limit))
 }
 
 // startOf returns when an instance has started, or when the topic was created if that is later.
@@ -145,10 +134,11 @@ func (t *Topic) startOf(i *service.Instance) time.Time {
 }
 
 // countAllMembers returns the number of members in the groups of all topics, because a service may read any of them.
-func (t *Topic) countAllMembers(w *groupWatch) (n int) {
+func (w *groupWatch) countAllMembers() (n int) {
 	ofGroup := map[string]int{}
-	for _, other := range allTopics(t.owners) {
-		ofGroup[other.Group] = max(ofGroup[other.Group], other.readGroup(w.since()).members)
+	for _, other := range allTopics(w.owners) {
+		g, _ := other.readGroup(w.since) // The next look asks again.
+		ofGroup[other.Group] = max(ofGroup[other.Group], g.Members)
 	}
 	for _, members := range ofGroup {
 		n += members

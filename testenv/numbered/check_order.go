@@ -4,14 +4,13 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/workload/backend"
+
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
-
-// withoutFIFO is why neither the producer nor the consumer of an ordinary RocketMQ topic has to keep the order.
-const withoutFIFO = "RocketMQ promises no order without FIFO"
 
 // withSeveralQueues is the hint for a case with OnlyQueues, because Send cannot tell which producer has queued a message.
 const withSeveralQueues = "if several producers each have a queue, or the producer promises no order, set AnyOrder in the topic's Spec"
@@ -22,8 +21,8 @@ func (t *Topic) judgeStoredOrder(topic *check.Topic) {
 	switch {
 	case t.spec.AnyOrder:
 		return
-	case t.backend.promises.AnyOrder && !t.spec.Ordered:
-		t.skipOrder(check.TopicOrder, withoutFIFO)
+	case t.traits.AnyOrder && !t.spec.Ordered:
+		t.skipOrder(check.TopicOrder, backend.WithoutFIFO)
 	case t.spec.OnlyQueues:
 		t.judgeOrder(topic, check.TopicOrder, withSeveralQueues)
 	default:
@@ -31,7 +30,7 @@ func (t *Topic) judgeStoredOrder(topic *check.Topic) {
 	}
 	switch {
 	case t.spec.Keys == 0:
-	case t.backend.kind != onKafka:
+	case !t.traits.HashesKeys:
 		t.owners.Judge.NotApplicable(check.TopicKeyAffinity.ID, "it is a check of Kafka's producers")
 	default:
 		affinity := check.TopicKeyAffinity

@@ -5,6 +5,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
+
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
@@ -14,9 +16,6 @@ import (
 // A case checks its topics one after another, and each check watches a consumer and waits for its commits. So that these
 // waits overlap, the other fed topics go through them during the first check. They report nothing: their own checks skip the
 // waits that have succeeded, and repeat the others.
-
-// maxGap is the longest time between two checks in a row. After a longer one, the case has done something that may affect a consumer.
-const maxGap = 100 * time.Millisecond
 
 // headStart says that a topic's consumer has recovered, and has been watched, during the check of another topic.
 type headStart struct {
@@ -41,7 +40,7 @@ func (t *Topic) beginOverlap() *overlap {
 	recovering, giveUp := context.WithCancel(ctx)
 	o := &overlap{topics: allTopics(t.owners), giveUp: giveUp, cancel: cancel}
 	for _, other := range o.topics {
-		if other.headStart != nil && poll.Since(other.headStart.checkEnded) > maxGap {
+		if other.headStart != nil && poll.Since(other.headStart.checkEnded) > waits.InARow {
 			other.headStart = nil
 		}
 	}
@@ -96,7 +95,8 @@ func (t *Topic) runAhead(ctx, recovering context.Context) *headStart {
 		return nil
 	}
 	t.results.beginSteadyPeriod()
-	if !poll.Sleep(ctx, settleFor+t.spec.WatchFor) {
+	t.run(ctx, goal{budget: t.scaled(waits.Settle) + t.spec.WatchFor})
+	if ctx.Err() != nil {
 		return nil
 	}
 	ctx, cancel := poll.WithTimeout(ctx, t.scaled(judge.CommitLimit))
@@ -105,4 +105,32 @@ func (t *Topic) runAhead(ctx, recovering context.Context) *headStart {
 		return &headStart{}
 	}
 	return &headStart{committed: t.commitsWhileQuiet(ctx)}
+}
+
+// handlesNewRead reports whether the consumer handles all messages, and a new one in each partition, before ctx ends.
+func (t *Topic) handlesNewRead(ctx context.Context) bool {
+	// A canceled append might still be stored, after a later one.
+	reading, cancel := t.limited(check.UsualLimit + t.reference.timeToRead())
+	defer cancel()
+	topic, err := t.reference.Peek(reading)
+	if err != nil {
+		return false
+	}
+	_, isHandled := t.run(ctx, goal{budget: unlimited, holds: func() bool { return topic.Holds(check.ConsumerComplete) }})
+	return isHandled
+}
+
+// commitsWhileQuiet pauses the feed, and returns the result of the group's commits. It is nil if ctx ends before they are complete.
+func (t *Topic) commitsWhileQuiet(ctx context.Context) (paid *check.Result) {
+	defer t.pauseFeed(waits.BestEffort)()
+	read, err := t.readWithoutAppending(waits.BestEffort)
+	if err != nil {
+		return nil
+	}
+	topic := check.Record(t.history, 0, read.Read.Partitions)
+	t.run(ctx, goal{budget: unlimited, holds: func() bool {
+		paid = t.findPaid(topic)
+		return paid != nil
+	}})
+	return paid
 }

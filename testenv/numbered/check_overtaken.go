@@ -3,13 +3,15 @@ package numbered
 import (
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
+
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 )
 
 // watchOvertaken returns a function that reports whether a wait for the messages of topic is in vain. That is so if order is
 // required, and the handler and the group have both passed a message. The consumer first has to finish its backlog, which
-// would otherwise count as missing too. It then gets settleFor, so that a mere swap is reported as a wrong order.
+// would otherwise count as missing too. It then gets waits.Settle, so that a mere swap is reported as a wrong order.
 func (t *Topic) watchOvertaken(topic *check.Topic) func() bool {
 	var former int
 	var since time.Time
@@ -20,7 +22,7 @@ func (t *Topic) watchOvertaken(topic *check.Topic) func() bool {
 			since = time.Now()
 			return false
 		}
-		return poll.Since(since) >= t.scaled(settleFor) && t.isOvertakingFinal()
+		return poll.Since(since) >= t.scaled(waits.Settle) && t.isOvertakingFinal()
 	}
 }
 
@@ -29,7 +31,7 @@ func (t *Topic) watchOvertaken(topic *check.Topic) func() bool {
 func (t *Topic) isOvertakingFinal() bool {
 	t.report.T.Helper()
 	c := check.ConsumerOrder
-	if t.readsCompacted() || t.mayCompact() || t.owners.Judge.IsListed(c.ID, c.Text) {
+	if t.backend.Mode().ReadsCompacted || t.mayCompact() || t.owners.Judge.IsListed(c.ID, c.Text) {
 		return false
 	}
 	if t.results.hasPartitions.Load() { // The message may still arrive in another partition of the output.
@@ -44,14 +46,9 @@ func (t *Topic) countPassed(topic *check.Topic) int {
 	if t.spec.AnyOrder || len(topic.Query(check.Overtaken)) == 0 {
 		return 0
 	}
-	position := t.position()
-	isCommitted := func(p check.Placed) bool { return p.Below(position) }
-	if t.hidesAcknowledgements() {
-		delivered := t.readDeliveries()
-		isCommitted = func(p check.Placed) bool { return !delivered.of(p).Acknowledged.IsZero() }
-	}
-	if countStored(topic, func(p check.Placed) bool { return isUnhandled(p) && !isCommitted(p) }) > 0 {
+	n := countStored(topic, isUnhandled)
+	if len(t.findUnfinished(topic)) < n {
 		return 0
 	}
-	return countStored(topic, isUnhandled)
+	return n
 }

@@ -6,22 +6,15 @@ import (
 	"slices"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
+	"github.com/brokerfault/brokerfault/testenv/internal/workload/backend"
+
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/judge"
-)
-
-const (
-	// groupCalm is how long a group of several members has to work without a change. It outlasts the usual back-off of a member
-	// that has left, and gives a new one its share of the messages.
-	groupCalm = 10 * time.Second
-	// maxCalm bounds that time for a group whose changes were far apart.
-	maxCalm = 20 * time.Second
-	// groupInterval is the time between two descriptions of a group during a wait.
-	groupInterval = 250 * time.Millisecond
 )
 
 // ofMembership has the errors with which a healthy broker responds to the changes of a group.
@@ -32,15 +25,15 @@ var ofMembership = []string{
 
 // calmNeeded returns how long the group must go without a join, given its joins since a fault. A single member that has
 // joined once needs no more than the usual watch.
-func calmNeeded(joins tally.Series, hasSeveral bool) time.Duration {
-	calm := settleFor
+func (t *Topic) calmNeeded(joins tally.Series, hasSeveral bool) time.Duration {
+	calm := t.scaled(waits.Settle)
 	if hasSeveral {
-		calm = groupCalm
+		calm = t.scaled(waits.Calm)
 	}
 	for i := 1; i < len(joins); i++ {
 		calm = max(calm, 2*poll.Between(joins[i-1].At, joins[i].At))
 	}
-	return min(calm, maxCalm)
+	return min(calm, t.scaled(waits.LongestCalm))
 }
 
 // requireSettled checks that each instance is in the group, and that the group then works for a time without a change. The
@@ -52,102 +45,89 @@ func (t *Topic) requireSettled(limit time.Duration) (hasWaited bool) {
 	if !t.owners.Judge.JudgesClient() || t.owners.Judge.HasFailures() || !faults.AllowWork() || faults.Any(mayUnsettle) {
 		return false
 	}
-	w := &groupWatch{instances: t, began: time.Now(), limit: limit}
-	defer w.end()
-	if t.requireMembers(w, limit) {
-		t.awaitNewInstance(w, limit)
-		t.requireCalm(w, limit)
+	w := &groupWatch{Topic: t, began: time.Now(), limit: limit}
+	w.since = w.began.Add(-t.scaled(waits.Settle))
+	if w.requireMembers() {
+		w.awaitNewInstance()
+		w.requireCalm()
 	}
 	t.settledAt = time.Now()
-	return w.stopFeed != nil
+	return w.hasWaited
 }
 
-// groupWatch feeds a topic from the first time that a check has to wait for its group.
+// groupWatch is one call of [Topic.requireSettled].
 type groupWatch struct {
-	instances *Topic
-	began     time.Time
+	*Topic
+	// since is the beginning of the usual watch, which has preceded this one.
+	since, began time.Time
 	// limit is the budget of the case, and hasJudgedRequests says that the watch has outlasted it.
-	limit             time.Duration
-	hasJudgedRequests bool
-	// stopFeed is nil until then.
-	stopFeed func()
+	limit                        time.Duration
+	hasWaited, hasJudgedRequests bool
 }
 
-// pause waits for the next description of the group, and reports whether the case is still running.
-func (w *groupWatch) pause() bool {
-	in := w.instances
-	in.report.T.Helper()
-	if w.stopFeed == nil {
-		in.env.Note("the check waits for the group %q to settle, while the reference client feeds %q", in.groupName, in.name)
-		w.stopFeed = in.startFeed()
-	}
-	// A wait for the group may outlast the budget, which must not give a request that keeps failing more time to recover.
-	if !w.hasJudgedRequests && poll.Since(w.began) > w.limit {
-		w.hasJudgedRequests = true
-		in.owners.EndIf(in.owners.Judge.RequireRequests(w.began, 0))
-	}
-	return poll.Sleep(in.env.Context(), groupInterval)
+// awaitGroup runs the loop until a description of the group meets a condition. It reports whether one has.
+func (w *groupWatch) awaitGroup(budget time.Duration, meets func(backend.Group, error) bool) bool {
+	w.report.T.Helper()
+	_, holds := w.await(goal{budget: budget, feeds: true, every: waits.AtGroup, holds: func() bool {
+		w.report.T.Helper()
+		if meets(w.readGroup(w.since)) {
+			return true
+		}
+		if !w.hasWaited {
+			w.hasWaited = true
+			w.env.Note("the check waits for the group %q to settle, while the reference client feeds %q", w.groupName, w.name)
+		}
+		// A wait for the group may outlast the budget, which must not give a request that keeps failing more time to recover.
+		if !w.hasJudgedRequests && poll.Since(w.began) > w.limit {
+			w.hasJudgedRequests = true
+			w.owners.EndIf(w.owners.Judge.RequireRequests(w.began, 0))
+		}
+		return false
+	}})
+	return holds
 }
-
-func (w *groupWatch) end() {
-	if w.stopFeed != nil {
-		w.stopFeed()
-	}
-}
-
-// since returns the beginning of the usual watch, which has preceded this one.
-func (w *groupWatch) since() time.Time { return w.began.Add(-settleFor) }
-
-// read describes the group.
-func (w *groupWatch) read() groupState { return w.instances.readGroup(w.since()) }
 
 // requireCalm waits until no rebalance is pending, and no member has joined for some time. Each member may join, and take
 // part in both rounds of a cooperative rebalance, however late. The group fails only for further joins after the limit.
-func (t *Topic) requireCalm(w *groupWatch, limit time.Duration) {
-	t.report.T.Helper()
-	since := tally.Later(t.owners.Faults.Clock.Start, t.settledAt)
+func (w *groupWatch) requireCalm() {
+	w.report.T.Helper()
+	since := tally.Later(w.owners.Faults.Clock.Start, w.settledAt)
 	began := time.Now()
-	steadyFrom := w.since()
+	steadyFrom := w.since
 	size := 1
-	for {
-		g := w.read()
-		size = max(size, g.size)
-		joins := g.joins.Since(since)
-		latest := g.joins.Latest().At
+	w.awaitGroup(unlimited, func(g backend.Group, _ error) bool {
+		w.report.T.Helper()
+		size = max(size, g.Size)
+		joins := g.Joins.Since(since)
+		latest := g.Joins.Latest().At
 		if latest.After(steadyFrom) { // A rebalance is a reason to handle a message again.
 			steadyFrom = latest
-			t.results.beginSteadyPeriod()
+			w.results.beginSteadyPeriod()
 		}
-		isCalm := poll.Since(latest) >= calmNeeded(joins, size > 1)
 		switch waited := poll.Since(tally.Later(began, latest)); {
-		case isCalm && !g.isRebalancing:
-			t.report.Conclude(check.ConsumerSettles, nil)
-			return
-		case t.hasShortSessions(g, size):
-			if size == 1 || poll.Since(began) >= groupCalm { // A new member still gets the time for its share.
-				return
-			}
-		case poll.Between(began, latest) > limit && joins.Count() > int64(2*size):
-			t.failForJoins(joins.Since(began).Count(), began)
-			return
-		case g.isRebalancing && waited > t.patience(limit):
-			t.failForRebalance(waited)
-			return
+		case poll.Since(latest) >= w.calmNeeded(joins, size > 1) && !g.IsRebalancing:
+			w.report.Conclude(check.ConsumerSettles, nil)
+		case w.hasShortSessions(g, size):
+			return size == 1 || poll.Since(began) >= w.scaled(waits.Calm) // A new member still gets the time for its share.
+		case poll.Between(began, latest) > w.limit && joins.Count() > int64(2*size):
+			w.failForJoins(joins.Since(began).Count(), began)
+		case g.IsRebalancing && waited > w.patience(w.limit):
+			w.failForRebalance(waited)
+		default:
+			return false
 		}
-		if !w.pause() {
-			return
-		}
-	}
+		return true
+	})
 }
 
 // hasShortSessions reports whether the consumer joins again on purpose: the case says so, or it did so before the first
 // fault without making other members rebalance.
-func (t *Topic) hasShortSessions(g groupState, size int) bool {
-	early := g.joins
+func (t *Topic) hasShortSessions(g backend.Group, size int) bool {
+	early := g.Joins
 	if faults := t.owners.Faults.All(); len(faults) > 0 {
 		early = early.Until(faults[0].Began)
 	}
-	disturbsOthers := t.backend.kind == onKafka && size > 1
+	disturbsOthers := t.traits.Rebalances && size > 1
 	return t.spec.ShortSessions || early.Count() > int64(size) && !disturbsOthers
 }
 

@@ -6,17 +6,12 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
+
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
-)
-
-const (
-	// leftoverLimit is how long the next instance waits to learn whether its predecessor's goroutines send their buffer.
-	leftoverLimit = 5 * time.Second
-	// unconfirmedDelay is how long a broker may take to store a request that it does not respond to.
-	unconfirmedDelay = 500 * time.Millisecond
 )
 
 // unflushed finds the messages that an instance has reported as sent, and that were stored only after its stop, by the
@@ -34,7 +29,7 @@ type unflushed struct {
 
 // AwaitsResponses implements [service.Topic].
 func (d *deployments) AwaitsResponses() bool {
-	return d.topic.producer.sends.read().queued > 0 && d.topic.unflushed.canReceive.Load() && !d.topic.sendsUnconfirmed()
+	return d.topic.sends.read().queued > 0 && d.topic.unflushed.canReceive.Load() && !d.topic.sendsUnconfirmed()
 }
 
 // HasResumed implements [service.Topic].
@@ -59,14 +54,14 @@ func (t *Topic) notePending(s service.Stop) {
 	t.mu.Lock()
 	delete(t.isFlushed, s.Runner)
 	t.mu.Unlock()
-	if t.producer.sends.read().acknowledged == 0 || !t.canReceive.Load() {
+	if t.sends.read().acknowledged == 0 || !t.canReceive.Load() {
 		return
 	}
 	asOf := t.history.Now()
 	if t.sendsUnconfirmed() { // No response orders such a request before the stop.
-		poll.Sleep(t.env.Context(), t.scaled(unconfirmedDelay))
+		poll.Sleep(t.env.Context(), t.scaled(waits.Unconfirmed))
 	}
-	ctx, cancel := t.limited(bestEffortLimit + t.reference.timeToRead())
+	ctx, cancel := t.limited(time.Duration(waits.BestEffort) + t.reference.timeToRead())
 	defer cancel()
 	topic, err := t.reference.Peek(ctx)
 	if err != nil {
@@ -90,13 +85,16 @@ func (t *Topic) noteUnflushed(next *service.Instance) {
 	pending := setOf(t.pending[next.Runner])
 	delete(t.pending, next.Runner)
 	t.mu.Unlock()
-	var late []check.Placed
-	deadline := poll.In(t.scaled(leftoverLimit))
-	for len(pending) > 0 && len(late) == 0 && !deadline.HasPassed() && poll.Sleep(t.env.Context(), time.Second) {
-		if topic, err := t.readWithoutAppending(bestEffortLimit); err == nil {
-			late = placedWhere(topic, func(_ *check.View, p check.Placed) bool { return pending[p.ID] })
-		}
+	if len(pending) == 0 {
+		return
 	}
+	var late []check.Placed
+	t.run(t.env.Context(), goal{budget: t.scaled(waits.Leftover), every: waits.AtTopic, holds: func() bool {
+		if topic, err := t.readWithoutAppending(waits.BestEffort); err == nil {
+			late = topic.Select(func(_ *check.View, p check.Placed) bool { return pending[p.ID] })
+		}
+		return len(late) > 0
+	}})
 	for _, p := range late {
 		t.history.Append(history.Event{Kind: history.Unflushed, Span: history.One(p.ID)})
 	}

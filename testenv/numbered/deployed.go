@@ -7,6 +7,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
+	"github.com/brokerfault/brokerfault/testenv/internal/workload/backend"
+
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
@@ -19,12 +22,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/deployed"
 )
 
-const (
-	// Many claims share a machine, and a read may start a process, so their topics are fed and read less often.
-	deployedFeedInterval, deployedReadPause = 100 * time.Millisecond, 250 * time.Millisecond
-	// backlogFactor is how many times its limit a wait may last while the service makes progress.
-	backlogFactor = 10
-)
+// backlogFactor is how many times its limit a wait may last while the service makes progress.
+const backlogFactor = 10
 
 func init() { deployed.Open = openDeployed }
 
@@ -44,14 +43,13 @@ func openDeployed(env *testenv.Env, broker *testenv.Broker, input deployed.Spec)
 		ExactlyOnce: input.ExactlyOnce, Repeats: !input.ExactlyOnce, Ordered: input.Ordered, AnyOrder: !input.Ordered,
 	})
 	t.form.Decode = t.decode
-	t.backend = backendOf(input.Store(""), input.Partitions)
 	const noMessage = "0"
-	t.begin(noMessage)
+	t.begin(nil, input.Store(""), input.Partitions, noMessage)
 	t.report.RecordName = input.NameOf
 	t.wireNumber = input.NameOf
-	t.pace.minInterval = deployedFeedInterval
+	t.pace.minInterval = waits.DeployedFeed
 	t.phase.consumerIsDue = true // No rewind is checked, so a fault need not wait for a reading of the commits.
-	t.aiming.isBlind = input.Omits || t.backend.kind == 0
+	t.aiming.isBlind = input.Omits || !backend.IsOnBroker(t.backend)
 	d := &deployedTopic{Topic: t, input: input}
 	t.owners.Services.Add(deployedStops{t.deployments, d})
 	t.owners.Judge.BeforeEachFault(func(next lifecycle.Fault) func() { return func() { t.noteStateBefore(next) } })
@@ -68,11 +66,11 @@ func (d *deployedTopic) PartitionOf(id history.ID) int {
 // Watch changes the topic's base, because only the service's requests show its group. The feed is paused meanwhile.
 func (d *deployedTopic) Watch(group string) {
 	d.report.T.Helper()
-	if d.backend.kind != 0 && group != "" {
-		defer d.pauseFeed()()
+	if backend.IsOnBroker(d.backend) && group != "" {
+		defer d.pauseFeed(waits.BestEffort)()
 		d.Group = group
 		d.groupName = group
-		d.backend = backendOf(d.input.Store(group), d.input.Partitions)
+		d.open(nil, d.input.Store(group), d.input.Partitions)
 		d.owners.Record.NoteTopic(d.name, group)
 		d.owners.Programs.AtExit(d.evictDead)
 		d.phase.used.Store(true)
@@ -81,11 +79,7 @@ func (d *deployedTopic) Watch(group string) {
 	d.watchGroup()
 }
 
-func (d *deployedTopic) Pause(limit time.Duration) {
-	d.report.T.Helper()
-	d.supply.isFeedPaused.Store(true)
-	d.await(d.scaled(limit), func() bool { return d.supply.feeders.Load() == 0 })
-}
+func (d *deployedTopic) Pause(limit time.Duration) { d.pauseFeed(limit) }
 
 func (d *deployedTopic) Resume() { d.supply.isFeedPaused.Store(false) }
 
@@ -101,7 +95,7 @@ func (d *deployedTopic) Supply(n int) {
 }
 
 func (d *deployedTopic) Fit(n int, took time.Duration) {
-	d.pace.limitSpeed(n*d.backend.partitions, took)
+	d.pace.limitSpeed(n*d.traits.Partitions, took)
 }
 
 func (d *deployedTopic) SetStop(s deployed.Stop) { d.stop.Store(int32(s)) }
@@ -109,7 +103,7 @@ func (d *deployedTopic) SetStop(s deployed.Stop) { d.stop.Store(int32(s)) }
 func (d *deployedTopic) ReadResults(from deployed.Results) {
 	d.report.T.Helper()
 	d.Topic.ReadResults(Results{func(*Topic) (source, error) {
-		return source{name: "the output", list: from.List, follow: from.Follow, limit: from.Limit, minPause: deployedReadPause}, nil
+		return source{name: "the output", list: from.List, follow: from.Follow, limit: from.Limit, minPause: waits.AtOutput}, nil
 	}})
 }
 
@@ -136,11 +130,11 @@ func (d *deployedTopic) WatchCommits() time.Duration { return d.watchCommits(d.e
 func (d *deployedTopic) AwaitNew(limit time.Duration) error {
 	d.report.T.Helper()
 	latest := history.ID(d.history.Len())
-	countLacking := func() int { return d.backend.partitions - d.CountReached(latest) }
+	countLacking := func() int { return d.traits.Partitions - d.CountReached(latest) }
 	d.Supply(1)
 	waited := d.awaitBacklog(latest, limit, func() bool { return countLacking() == 0 })
 	if n := countLacking(); n > 0 {
-		return fmt.Errorf("after %v, %d of %d keys have no new message in the output", waited, n, d.backend.partitions)
+		return fmt.Errorf("after %v, %d of %d keys have no new message in the output", waited, n, d.traits.Partitions)
 	}
 	return nil
 }
@@ -152,7 +146,7 @@ func (d *deployedTopic) AwaitAll(limit time.Duration) {
 		return
 	}
 	d.release(check.ReferenceWorks, byInput, idsOf(d.due.Query(check.LostByBroker)))
-	d.awaitBacklog(history.ID(d.history.Len()), limit, func() bool { return len(d.due.Glance(check.ConsumerComplete).Violations) == 0 })
+	d.awaitBacklog(history.ID(d.history.Len()), limit, func() bool { return d.due.Holds(check.ConsumerComplete) })
 	d.overdue = d.due.Evaluate(check.ConsumerComplete)
 }
 
@@ -161,15 +155,10 @@ func (d *deployedTopic) awaitBacklog(latest history.ID, limit time.Duration, hol
 	d.report.T.Helper()
 	limit = d.scaled(limit)
 	began := time.Now()
-	patience := poll.In(limit)
-	for results := 0; !holds() && !patience.HasPassed() && poll.Since(began) < backlogFactor*limit && d.env.Context().Err() == nil; {
-		d.await(min(time.Second, limit), holds)
-		former := results
-		results = d.countResults(latest)
-		if results > former {
-			patience = poll.In(limit)
-		}
-	}
+	d.await(goal{
+		budget: limit, remaining: func() int { return -d.countResults(latest) },
+		holds: func() bool { return holds() || poll.Since(began) >= backlogFactor*limit },
+	})
 	waited = poll.Since(began).Round(time.Second)
 	if !holds() {
 		d.results.requireResults()

@@ -3,6 +3,8 @@ package numbered
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -21,8 +23,8 @@ type deployments struct {
 	target atomic.Pointer[service.Runner]
 
 	mu sync.Mutex
-	// consumers and producers have the services whose goroutines have called Handled and Send. Any other caller counts as nil.
-	consumers, producers map[*service.Runner]bool
+	// consumers has the services whose goroutines have called Handled. Any other caller counts as nil.
+	consumers map[*service.Runner]bool
 }
 
 // Starting implements [service.Topic].
@@ -63,7 +65,14 @@ func (d *deployments) mayConsume(r *service.Runner) bool {
 	isRead := d.topic.results.isDeclared() && d.topic.history.Query(hasDeliveries)
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.consumers[r] || (d.consumers[nil] || isRead) && !d.producers[r]
+	return d.consumers[r] || (d.consumers[nil] || isRead) && !d.topic.sends.has(r)
+}
+
+// hasConsumer reports whether a caller of Handled meets a condition.
+func (d *deployments) hasConsumer(meets func(*service.Runner) bool) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return slices.ContainsFunc(slices.Collect(maps.Keys(d.consumers)), meets)
 }
 
 // Handlers implements [service.Topic].
@@ -130,17 +139,4 @@ func (d *deployments) admit(id history.ID) bool {
 		}
 	}
 	return !d.topic.stops.dropsReport(id, caller)
-}
-
-// noteSend records a message of a producer. It returns the number of the calling instance or zero, and the service that is known
-// to have started the caller.
-func (d *deployments) noteSend() (instance int, _ *service.Runner) {
-	i, starter := d.topic.owners.Services.Caller()
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.producers[starter] = true
-	if i != nil {
-		instance = i.Number
-	}
-	return instance, starter
 }

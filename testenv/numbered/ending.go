@@ -16,7 +16,7 @@ func (t *Topic) judgeAtEnd() {
 	t.results.reviewResults()
 	consumes := (t.phase.consumerIsDue || !t.phase.hasCheckedConsumer) && t.history.Query(hasDeliveries)
 	hasReturned := t.mustResume() && !t.isInstanceAway() // No check could cover the instance during its fault.
-	produces := (t.phase.producerIsDue || hasReturned) && t.producer.sends.read().queued > 0
+	produces := (t.phase.producerIsDue || hasReturned) && t.sends.read().queued > 0
 	t.phase.isEnding = true
 	active := cmp.Or(t.owners.Faults.Unhealed(), t.owners.Faults.Blocker())
 	switch {

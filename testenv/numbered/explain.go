@@ -14,22 +14,20 @@ import (
 // facts gathers the input of the rules of blame. Without a read of the topic, it has nothing about single messages.
 func (ex *explainer) facts(topic *check.Topic) facts {
 	owners := ex.owners
-	f := facts{kind: ex.backend.kind, group: ex.groupName, hides: ex.backend.store.HidesDelivered()}
+	f := facts{traits: ex.traits, group: ex.groupName, hides: ex.backend.HidesDelivered()}
 	f.isUndisturbed = !owners.Faults.AnyActive() && owners.Faults.AreKnown()
 	f.requests, f.window = owners.Judge.Requests()
 	if topic == nil {
 		return f
 	}
 	counted := owners.Leases.Tally()
-	f.dispatched = ex.dispatched()
+	f.dispatched = ex.backend.Deliveries()
 	f.usesRetries = counted.SentTo(ex.name+"-"+ex.groupName+"-RETRY") > 0
 	f.partitions = make([]partitionFacts, len(topic.Read.Partitions))
 	for n, records := range topic.Read.Partitions {
 		p := &f.partitions[n]
 		p.demand = counted.Demand(ex.groupName, tally.Partition{Topic: ex.name, Number: int64(n)})
-		if f.kind == onPulsar {
-			p.source = ex.sourceOf(n)
-		}
+		p.source = ex.backend.Source(n)
 		if len(records) > 0 {
 			p.start = records[0].Offset
 		}
@@ -58,7 +56,7 @@ func firstGone(v *check.View) history.ID {
 func (ex *explainer) signsOfRepeat(topic *check.Topic, id history.ID) (s verdict.Signs) {
 	// The history is read first, because the links count a delivery before the handler gets it.
 	handled := ex.history.Query(func(s *history.State) int { return len(s.Record(id).Deliveries) })
-	if copies := placedWhere(topic, func(_ *check.View, p check.Placed) bool { return p.ID == id }); len(copies) == 1 {
+	if copies := topic.Select(func(_ *check.View, p check.Placed) bool { return p.ID == id }); len(copies) == 1 {
 		s = ex.facts(topic).ofRepeat(copies[0], handled)
 	}
 	return ex.withHandled(ex.aboutMessage(s, topic, id))
@@ -66,7 +64,7 @@ func (ex *explainer) signsOfRepeat(topic *check.Topic, id history.ID) (s verdict
 
 // findOvertaken returns a message that was handled too early, and the earlier ones of its partition that were handled after it.
 func findOvertaken(topic *check.Topic, id history.ID) (early check.Placed, overtaken []check.Placed) {
-	later := placedWhere(topic, func(v *check.View, p check.Placed) bool {
+	later := topic.Select(func(v *check.View, p check.Placed) bool {
 		return len(p.Deliveries) > 0 && p.Deliveries[0].At >= v.Record(id).Deliveries[0].At
 	})
 	i := slices.IndexFunc(later, func(p check.Placed) bool { return p.ID == id })
@@ -76,7 +74,7 @@ func findOvertaken(topic *check.Topic, id history.ID) (early check.Placed, overt
 func (ex *explainer) signsOfOrder(topic *check.Topic, id history.ID) verdict.Signs {
 	early, overtaken := findOvertaken(topic, id)
 	s := ex.aboutMessage(ex.facts(topic).ofOrder(early, overtaken), topic, id)
-	handled := placedWhere(topic, func(_ *check.View, p check.Placed) bool {
+	handled := topic.Select(func(_ *check.View, p check.Placed) bool {
 		return p.Partition == early.Partition && p.Handled > 0
 	})
 	s.Handled = describeArrivals(handled, id)

@@ -36,7 +36,7 @@ func (ex *explainer) withEarlyCommit(f facts, p overtaking, err error) error {
 // findEarlyCommit returns the result of [earlyCommit] if the links have seen a Kafka client receive the message and send that
 // commit, and otherwise zero.
 func (f facts) findEarlyCommit(p overtaking, m check.Placed) int64 {
-	if f.kind != onKafka || f.hides || !p.isCommitted || !f.trail(m).IsHeld {
+	if !f.isFetched() || !p.isCommitted || !f.trail(m).IsHeld {
 		return 0
 	}
 	position := p.topic.Query(func(v *check.View) int64 { return earlyCommit(v, m) })
@@ -65,7 +65,7 @@ func earlyCommit(v *check.View, m check.Placed) int64 {
 
 // ofDeparture returns the evidence about a Kafka consumer that has left its group and has not rejoined.
 func (f facts) ofDeparture() verdict.Signs {
-	if f.kind != onKafka || !f.isUndisturbed || f.members > 0 {
+	if !f.traits.Fetches || !f.isUndisturbed || f.members > 0 {
 		return verdict.Signs{}
 	}
 	at, inRebalance := f.requests.Departure(f.window)

@@ -54,7 +54,7 @@ func (ex *explainer) considerFormat(c check.Check, topic *check.Topic, unhandled
 	}
 	position := ex.position()
 	isCommitted := func(p check.Placed) bool { return isUnhandled(p) && p.Below(position) }
-	if c.Symptom == evidence.Loss || !ex.backend.store.HidesDelivered() && countStored(topic, isCommitted) > 0 {
+	if c.Symptom == evidence.Loss || !ex.backend.HidesDelivered() && countStored(topic, isCommitted) > 0 {
 		ex.owners.Reject("the consumer has handled the case's own messages, and lacks only some that the reference client has "+
 			"appended (%v): %s; otherwise call Feed before the fault, so that they count", err, formatAdvice)
 	}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
+
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
@@ -22,7 +24,7 @@ func (ex *explainer) findRecurring(meets func(tally.Errors) bool) (_ tally.Error
 	const often = 3 // A fault can cause a few errors after its end.
 	requests, window := ex.owners.Judge.Requests()
 	i := slices.IndexFunc(requests.Errors, func(e tally.Errors) bool {
-		return meets(e) && e.Since(window.Ended.Add(settleFor)).Count() >= often
+		return meets(e) && e.Since(window.Ended.Add(ex.scaled(waits.Settle))).Count() >= often
 	})
 	if i < 0 {
 		return tally.Errors{}, false
@@ -39,7 +41,7 @@ func (ex *explainer) adviseOnFencing() string {
 
 // adviseOnGroups returns the hint for a topic that several groups have read, or "".
 func (ex *explainer) adviseOnGroups() string {
-	groups := seq.Distinct(ex.owners.Leases.Tally().GroupsOf(ex.topicOnTheWire()))
+	groups := seq.Distinct(ex.backend.Groups())
 	groups = slices.DeleteFunc(groups, func(name string) bool { return name == "" })
 	if len(groups) < 2 {
 		return ""

@@ -6,6 +6,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
+
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/aim"
@@ -45,7 +47,7 @@ func (ex *explainer) isLeftBehind(s *aimedShot) bool {
 	}
 	at, _ := ex.pace.placeOf(s.target)
 	later := ex.pace.newestHandled(at.partition)
-	return poll.Since(stopped) > ex.scaled(s.patience())+ex.spec.WatchFor && later > s.target && ex.sentAt(later).After(stopped)
+	return poll.Since(stopped) > ex.patienceWith(s)+ex.spec.WatchFor && later > s.target && ex.sentAt(later).After(stopped)
 }
 
 // mayReturn reports whether a message has gone to a retry topic, to its own topic again, or to a file of a program.
@@ -55,13 +57,13 @@ func (ex *explainer) mayReturn(m check.Placed) bool {
 	}
 	ex.excuseDeadLetters()
 	isSentBack := func(p tally.Pulled) bool { return !p.SentBack.IsZero() }
-	latest, err := ex.readWithoutAppending(bestEffortLimit)
+	latest, err := ex.readWithoutAppending(waits.BestEffort)
 	if err != nil {
 		return true
 	}
 	isSpooled := ex.owners.Programs.HasWritten(ex.began, aim.NumberOf(ex.wireNumber(m.ID)).IsIn)
 	has := isSpooled || latest.Copies(m.ID) > 1 ||
-		slices.ContainsFunc(ex.pullsOf(m), isSentBack) || len(ex.readRetries()[m.ID]) > 0
+		slices.ContainsFunc(ex.backend.Pulls(m), isSentBack) || len(ex.readRetries()[m.ID]) > 0
 	if has {
 		ex.elsewhere.Store(m.ID, nil)
 	}
@@ -71,7 +73,7 @@ func (ex *explainer) mayReturn(m check.Placed) bool {
 // pollDeadLetters is [poison.excuseDeadLetters] for a wait, which may call it at any rate.
 func (ex *explainer) pollDeadLetters() {
 	if due := ex.readDeadLettersAt.Load(); due == nil || time.Now().After(*due) {
-		ex.readDeadLettersAt.Store(new(time.Now().Add(deadLetterInterval)))
+		ex.readDeadLettersAt.Store(new(time.Now().Add(waits.AtDeadLetters)))
 		ex.excuseDeadLetters()
 	}
 }

@@ -34,7 +34,7 @@ func (ex *explainer) aboutMessage(s verdict.Signs, topic *check.Topic, id histor
 	if topic == nil {
 		return s
 	}
-	copies := placedWhere(topic, func(_ *check.View, p check.Placed) bool { return p.ID == id })
+	copies := topic.Select(func(_ *check.View, p check.Placed) bool { return p.ID == id })
 	if len(copies) == 0 {
 		return s
 	}
@@ -72,14 +72,14 @@ func (ex *explainer) fullName(id history.ID) string {
 
 // isUndelivered reports whether the links have followed the deliveries to a Pulsar subscription, and none had a message.
 func (f facts) isUndelivered(m check.Placed) bool {
-	isTracked := f.kind == onPulsar && len(f.dispatched) > 0 && !f.requests.Unreadable && !f.requests.Forgets
-	return isTracked && f.dispatched[m.Offset].Deliveries == 0
+	isTracked := f.traits.Pushes && !f.dispatched.IsEmpty() && !f.requests.Unreadable && !f.requests.Forgets
+	return isTracked && f.dispatched.Of(m).Deliveries == 0
 }
 
 // stepsOf returns what the links have seen of a message. It is empty if they cannot attribute that to the group.
 func (f facts) stepsOf(m check.Placed) (steps []step) {
 	trail := f.ownTrail(m)
-	if f.kind == onKafka && !f.hides {
+	if f.isFetched() {
 		if trail.Deliveries == 0 && trail.To == 0 {
 			return nil
 		}
@@ -88,15 +88,12 @@ func (f facts) stepsOf(m check.Placed) (steps []step) {
 	if trail.Deliveries == 0 {
 		return nil
 	}
-	got := f.dispatched[m.Offset]
-	if f.kind == onRocketMQ {
-		got = f.dispatched[int64(m.ID)]
-	}
+	got := f.dispatched.Of(m)
 	steps = stepsOfDeliveries(got)
 	switch {
 	case !got.Acknowledged.IsZero():
 		steps = append(steps, step{got.Acknowledged, "acknowledged"})
-	case f.kind == onPulsar && f.requests.Resumed.After(got.Delivered) && len(f.requests.Groups) == 1:
+	case f.traits.Pushes && f.requests.Resumed.After(got.Delivered) && len(f.requests.Groups) == 1:
 		steps = append(steps, step{f.requests.Resumed, "a SUBSCRIBE or a request for redelivery"})
 	}
 	return steps

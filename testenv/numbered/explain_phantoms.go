@@ -11,7 +11,7 @@ import (
 
 // withoutTombstones returns the unknown values, apart from the empty ones if the topic may be compacted.
 func (ex *explainer) withoutTombstones(unknown []check.Violation) []check.Violation {
-	if len(unknown) == 0 || !ex.mayCompact() && !ex.readsCompacted() {
+	if len(unknown) == 0 || !ex.mayCompact() && !ex.backend.Mode().ReadsCompacted {
 		return unknown
 	}
 	empty := check.Unknown(ex.form.Value(nil))

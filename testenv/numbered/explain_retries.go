@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
+
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/tally"
@@ -30,13 +32,13 @@ type retryCopy struct {
 // topic that it cannot read, because the failure has to be reported in any case.
 func (ex *explainer) readRetries() map[history.ID][]retryCopy {
 	copies := map[history.ID][]retryCopy{}
-	ctx, cancel := ex.limited(bestEffortLimit)
+	ctx, cancel := ex.limited(waits.BestEffort)
 	defer cancel()
 	for _, partitions := range seq.Group(ex.findRelays(), func(r tally.Relay) string { return r.Topic }) {
 		name := partitions[0].Topic
 		ex.owners.Record.Timeline().Add("note", "the reference client reads %q, to see which messages were retried there", name)
 		var tail store.Tail
-		_ = tail.Read(ctx, ex.storeOf(name), partitions[len(partitions)-1].Partition+1, func(partition int, r store.Record) {
+		_ = tail.Read(ctx, ex.backend.Sibling(name), partitions[len(partitions)-1].Partition+1, func(partition int, r store.Record) {
 			i := slices.IndexFunc(partitions, func(relay tally.Relay) bool { return relay.Partition == partition })
 			if id := ex.find(r.Value); id != 0 && i >= 0 && len(copies[id]) < maxRetryCopies {
 				copies[id] = append(copies[id], retryCopy{Relay: partitions[i], offset: r.Offset})
@@ -49,7 +51,7 @@ func (ex *explainer) readRetries() map[history.ID][]retryCopy {
 
 // findRelays returns the partitions that may have retries of this topic's messages.
 func (ex *explainer) findRelays() []tally.Relay {
-	if ex.backend.kind == onRocketMQ || len(ex.owners.Leases.All()) > 1 {
+	if ex.traits.MovesDeadLetters || len(ex.owners.Leases.All()) > 1 {
 		return nil
 	}
 	counted := ex.owners.Leases.Tally()
@@ -63,25 +65,12 @@ func (ex *explainer) findRelays() []tally.Relay {
 	})
 }
 
-// storeOf returns another topic of the same broker, with the same format.
-func (ex *explainer) storeOf(topic string) store.Topic {
-	if ex.backend.kind == onKafka {
-		s := ex.backend.kafka
-		s.Topic = topic
-		return s
-	}
-	s := ex.backend.pulsar
-	s.Topic = topic
-	s.Partitioned = false
-	return s
-}
-
 // describeCopy returns a clause of the line "message". stored says where the copy is.
 func (ex *explainer) describeCopy(stored string, c retryCopy) string {
 	counted := ex.owners.Leases.Tally()
 	var delivered time.Time
 	var isCommitted bool
-	if ex.backend.kind == onKafka {
+	if ex.traits.Fetches {
 		d := counted.Demand(c.Group, tally.Partition{Topic: c.Topic, Number: int64(c.Partition)})
 		delivered = seq.Find(d.Batches, func(r tally.Run) bool { return r.From <= c.offset && c.offset < r.To }).Began
 		isCommitted = d.HasGroup && d.Confirmed > c.offset
@@ -97,8 +86,8 @@ func (ex *explainer) describeCopy(stored string, c retryCopy) string {
 // describeCopies returns the clauses about a message's later copies in its own topic, and about those in retry topics.
 func (ex *explainer) describeCopies(again []check.Placed, retries []retryCopy) (clauses []string) {
 	for _, m := range again[:min(len(again), maxRetryCopies)] {
-		own := tally.Relay{Source: ex.sourceOf(m.Partition), Partition: m.Partition}
-		if ex.backend.kind == onKafka {
+		own := tally.Relay{Source: ex.backend.Source(m.Partition), Partition: m.Partition}
+		if ex.traits.Fetches { // A fetch names the topic apart from its partition.
 			own.Topic = ex.name
 		}
 		stored := fmt.Sprintf("stored again at %s of partition %d", ex.history.Promises().Position(m.Offset), m.Partition)
@@ -110,23 +99,10 @@ func (ex *explainer) describeCopies(again []check.Placed, retries []retryCopy) (
 	return clauses
 }
 
-// pullsOf returns the deliveries of a message to a remoting consumer of RocketMQ, and those of its copies in the retry topic.
-func (ex *explainer) pullsOf(m check.Placed) []tally.Pulled {
-	pulls := ex.owners.Leases.Tally().Pulls(ex.groupName)
-	isOriginal := func(p tally.Pulled) bool {
-		partition, isKnown := ex.backend.partitionOf(p.Move)
-		return p.Topic == ex.name && isKnown && partition == m.Partition && p.Offset == m.Offset
-	}
-	first := seq.Find(pulls, isOriginal)
-	return seq.Filter(pulls, func(p tally.Pulled) bool {
-		return isOriginal(p) || p.Topic == "%RETRY%"+ex.groupName && p.Identity == first.Identity
-	})
-}
-
 // signsOfRetries returns the sign of a lost message whose retries have ended: the consumer has committed the latest one, and has
 // not sent it back.
 func (ex *explainer) signsOfRetries(m check.Placed) (s verdict.Signs) {
-	pulls := ex.pullsOf(m)
+	pulls := ex.backend.Pulls(m)
 	if n := len(pulls); n > 0 && !pulls[n-1].Committed.IsZero() && pulls[n-1].SentBack.IsZero() {
 		return unhandled(m)
 	}
@@ -135,7 +111,7 @@ func (ex *explainer) signsOfRetries(m check.Placed) (s verdict.Signs) {
 
 // stepsOfPulls returns what a remoting consumer of RocketMQ has done with a message.
 func (ex *explainer) stepsOfPulls(m check.Placed) (steps []step) {
-	for _, p := range ex.pullsOf(m) {
+	for _, p := range ex.backend.Pulls(m) {
 		steps = append(steps, step{p.Delivered, "delivered" + seq.When(p.Topic != ex.name, " from the retry topic")})
 		switch {
 		case !p.SentBack.IsZero():
@@ -160,7 +136,7 @@ func (ex *explainer) findRetried(f facts, messages []check.Placed) (_ history.ID
 		if copies := retries[m.ID]; len(copies) > 0 {
 			return m.ID, fmt.Sprintf("#%d has been sent on to %q, which the client reads too%s", m.ID, copies[0].Topic, advice)
 		}
-		if times := f.dispatched[m.Offset].Times; f.kind == onPulsar && len(times) > 0 && f.requests.AskedAgain.After(times[0]) {
+		if times := f.dispatched.Of(m).Times; f.traits.Pushes && len(times) > 0 && f.requests.AskedAgain.After(times[0]) {
 			return m.ID, fmt.Sprintf("#%d has come again after a request for redelivery, as a Nack causes%s", m.ID, advice)
 		}
 	}
@@ -177,8 +153,8 @@ func (ex *explainer) adviseOnSkipped(f facts, skipped []check.Placed, a allowanc
 		_, hint := ex.findRetried(f, skipped[:1])
 		return hint
 	}
-	mayBeNacked := func(m check.Placed) bool { return f.dispatched[m.Offset].IsOwed && !m.Below(ex.position()) }
-	if f.kind != onPulsar || !seq.All(skipped, mayBeNacked) {
+	mayBeNacked := func(m check.Placed) bool { return f.dispatched.Of(m).IsOwed && !m.Below(ex.position()) }
+	if !f.traits.Pushes || !seq.All(skipped, mayBeNacked) {
 		return ""
 	}
 	return fmt.Sprintf("#%d is not acknowledged, so it can still come again: if the consumer retries it with Nack, "+

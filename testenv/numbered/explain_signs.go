@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/workload/backend"
+
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/tally"
@@ -17,14 +19,14 @@ import (
 // facts are all that the rules of blame know. Each rule is a pure function that compares the requests of the topic's
 // group with what the handler has reported. None of them accuses the broker.
 type facts struct {
-	kind     brokerKind
+	traits   backend.Traits
 	group    string
 	requests tally.Reading
 	window   tally.Window
 	// partitions is indexed by partition number.
 	partitions []partitionFacts
-	// dispatched has the messages that the broker has chosen to deliver, by their offset or, on RocketMQ, their number.
-	dispatched map[int64]tally.Message
+	// dispatched has the messages that the broker has chosen to deliver.
+	dispatched backend.Deliveries
 	// hides is [store.Topic.HidesDelivered], and usesRetries says that a Pulsar consumer has sent to its retry topic.
 	hides, usesRetries bool
 	// isUndisturbed says that all faults are over, and that no fault can have stopped the client by a means that the
@@ -44,22 +46,22 @@ type facts struct {
 }
 
 type partitionFacts struct {
-	// demand is set on Kafka, and source on Pulsar.
 	demand tally.Demand
 	source tally.Source
 	// start is the offset of the first message.
 	start int64
 }
 
+// isFetched reports whether the consumer's fetches show what it has received.
+func (f facts) isFetched() bool { return f.traits.Fetches && !f.hides }
+
 func (f facts) trail(m check.Placed) tally.Trail {
 	switch {
 	case f.requests.Unreadable, f.requests.Forgets:
 		return tally.Trail{}
-	case f.kind == onRocketMQ:
-		return f.requests.TrailOf(f.dispatched[int64(m.ID)])
-	case f.kind == onPulsar, f.hides && len(f.partitions) == 1: // The messages of a share group lack their partition.
-		return f.requests.TrailOf(f.dispatched[m.Offset])
-	case f.hides, 0 < f.firstGone && f.firstGone < m.ID:
+	case !f.isFetched():
+		return f.requests.TrailOf(f.dispatched.Of(m))
+	case 0 < f.firstGone && f.firstGone < m.ID:
 		return tally.Trail{}
 	}
 	return f.partitions[m.Partition].demand.Trail(m.Offset)
@@ -112,7 +114,7 @@ func (f facts) ofLoss(missing []check.Placed) (s verdict.Signs) {
 // position has to cover the message.
 func (f facts) hasConsumed(missing []check.Placed, position []int64) bool {
 	return len(missing) > 0 && seq.All(missing, func(m check.Placed) bool {
-		isTracked := len(f.dispatched) > 0 || len(f.partitions[m.Partition].demand.Runs) > 0
+		isTracked := !f.dispatched.IsEmpty() || len(f.partitions[m.Partition].demand.Runs) > 0
 		if isTracked && !f.requests.Unreadable && !f.requests.Forgets {
 			return f.trail(m).IsHeld
 		}
@@ -126,7 +128,7 @@ func (f facts) hasConsumed(missing []check.Placed, position []int64) bool {
 func (f facts) isDiscarded(missing []check.Placed) bool {
 	for i, d := range f.requests.Deletions {
 		isLeftBehind := func(m check.Placed) bool {
-			got := f.dispatched[m.Offset]
+			got := f.dispatched.Of(m)
 			isUnreached := m.Offset > d.Highest
 			isUnacknowledged := got.IsOwed && got.Delivered.After(d.Subscribed)
 			return m.ID <= f.lastStored[i] && (isUnreached || isUnacknowledged)
@@ -145,7 +147,7 @@ func (f facts) ofStall(missing []check.Placed) (s verdict.Signs) {
 	partitions := seq.Group(missing, partitionOf)
 	for _, messages := range partitions {
 		// A consumer may wait for the rest of a batch. On Pulsar, withholding shows whether it has asked for that.
-		hasAll := f.kind == onPulsar || f.trail(messages[len(messages)-1]).IsHeld
+		hasAll := f.traits.Pushes || f.trail(messages[len(messages)-1]).IsHeld
 		if !f.hides && !f.usesRetries && hasAll && f.ownTrail(messages[0]).IsHeld {
 			return unhandled(messages[0])
 		}
@@ -184,7 +186,7 @@ func (f facts) ofRepeat(m check.Placed, handled int) verdict.Signs {
 		return act("it has handled message #%d more often (%d times) than its group has received it (%d)", m.ID, handled, trail.Deliveries)
 	case trail.IsRepeatedUnasked || f.requests.HasFailed(f.window, tally.Acknowledge):
 		return verdict.Signs{}
-	case f.kind == onKafka && !f.hides:
+	case f.isFetched():
 		return omission("it has fetched message #%d again", m.ID)
 	}
 	return omission("it has handled message #%d again, and no acknowledgement of its earlier delivery had succeeded", m.ID)
@@ -221,23 +223,27 @@ func (f facts) ofDebt(uncommitted []check.Placed) verdict.Signs {
 		return e.Role == tally.Acknowledge && e.Unanswered.After(f.window.Ended) && e.IsStuck(f.window)
 	}
 	// An acknowledgement in a Pulsar transaction may be cumulative.
-	hasPartial := false
-	for _, m := range f.dispatched {
-		hasPartial = hasPartial || f.kind == onPulsar && !m.IsOwed && m.Acknowledged.IsZero()
-	}
+	hasPartial := slices.ContainsFunc(f.dispatched.All(), func(m tally.Message) bool { return !m.IsOwed && m.Acknowledged.IsZero() })
 	switch asked := r.Of(tally.Acknowledge).Asked; {
 	case r.Unreadable, slices.ContainsFunc(r.Entries, awaitsResponse):
 	case !asked.IsZero() && f.idleSince(asked) >= judge.CommitLimit:
 		return omission("it keeps handling messages, and has sent no commit for %v", f.idleSince(asked))
-	case hasPartial, f.kind == onPulsar && r.HasFailed(f.window, tally.Acknowledge):
+	case f.traits.Pushes && (hasPartial || r.HasFailed(f.window, tally.Acknowledge)):
 	case len(uncommitted) == 0 || !f.trail(uncommitted[0]).IsOwed:
-	case f.kind == onPulsar && len(uncommitted) > 1 && uncommitted[1].Offset == uncommitted[0].Offset:
+	case countBatch(uncommitted) > 1:
 		// The library may hold back the acknowledgements of a batch, so the links cannot tell which message lacks one.
 		return omission("it has sent no acknowledgement that completes the batch with message #%d", uncommitted[0].ID)
 	default:
 		return omission("it has handled message #%d, and has not tried to commit it since its delivery", uncommitted[0].ID)
 	}
 	return verdict.Signs{}
+}
+
+// countBatch returns how many of some messages share the offset of the first, as those of a Pulsar batch do.
+func countBatch(messages []check.Placed) int {
+	return seq.Count(messages, func(p check.Placed) bool {
+		return p.Partition == messages[0].Partition && p.Offset == messages[0].Offset
+	})
 }
 
 // ofLostSends returns the evidence about a producer that has lost messages. reported is how many messages it has

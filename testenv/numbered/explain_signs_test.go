@@ -11,6 +11,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
+	"github.com/brokerfault/brokerfault/testenv/internal/workload/backend"
 )
 
 func at(second int) time.Time { return time.Unix(1000+int64(second), 0) }
@@ -26,15 +27,14 @@ type change = func(*facts)
 
 var billing = tally.Source{Group: "billing", Topic: "orders"}
 
+var onKafka, onPulsar, onRocketMQ = backend.Traits{Fetches: true}, backend.Traits{Pushes: true}, backend.Traits{RunsAhead: true}
+
 // factsOf returns the facts at second 40 about a topic with one partition, whose fault has lasted from second 10 to 20.
-func factsOf(kind brokerKind, changes ...change) facts {
+func factsOf(traits backend.Traits, changes ...change) facts {
 	f := facts{
-		kind: kind, group: billing.Group, hides: kind == onRocketMQ, isUndisturbed: true,
+		traits: traits, group: billing.Group, hides: traits.RunsAhead, isUndisturbed: true,
 		window:     tally.Window{Began: at(10), Ended: at(20), Now: at(40)},
-		partitions: make([]partitionFacts, 1), dispatched: map[int64]tally.Message{},
-	}
-	if kind == onPulsar {
-		f.partitions[0].source = billing
+		partitions: []partitionFacts{{source: billing}}, dispatched: backend.Deliveries{ByPlace: map[backend.Place]tally.Message{}},
 	}
 	for _, change := range changes {
 		change(&f)
@@ -57,7 +57,9 @@ func committed(confirmed, highest int64) change {
 	}
 }
 
-func got(id int64, m tally.Message) change { return func(f *facts) { f.dispatched[id] = m } }
+func got(id int64, m tally.Message) change {
+	return func(f *facts) { f.dispatched.ByPlace[backend.Place{Offset: id}] = m }
+}
 
 var (
 	fetch  = tally.Kind{Name: "Fetch", Role: tally.Receive}

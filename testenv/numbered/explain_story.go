@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
+
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
@@ -34,9 +36,6 @@ var (
 
 type cause struct{ name, fix string }
 
-// simultaneous is the time within which two links may see a service's actions in the wrong order.
-const simultaneous = 100 * time.Millisecond
-
 // story is what has happened to a message that a fault has hit.
 type story struct {
 	*aimedShot
@@ -55,7 +54,7 @@ func (ex *explainer) storyOf(topic *check.Topic, id history.ID) *story {
 	if shot == nil || topic == nil {
 		return nil
 	}
-	copies := placedWhere(topic, func(_ *check.View, p check.Placed) bool { return p.ID == id })
+	copies := topic.Select(func(_ *check.View, p check.Placed) bool { return p.ID == id })
 	if len(copies) == 0 {
 		return nil
 	}
@@ -71,7 +70,7 @@ func (ex *explainer) storyOf(topic *check.Topic, id history.ID) *story {
 
 // committedAt returns when the links or the broker have first shown that a message is committed, or zero.
 func (ex *explainer) committedAt(m check.Placed) time.Time {
-	acknowledged := ex.readDeliveries().of(m).Acknowledged
+	acknowledged := ex.backend.Deliveries().Of(m).Acknowledged
 	for e := range ex.history.EventsOf(history.CommitSent, history.Committed) {
 		at := ex.began.Add(e.At)
 		if !acknowledged.IsZero() && acknowledged.Before(at) {
@@ -107,7 +106,7 @@ func (ex *explainer) tell(topic *check.Topic, id history.ID, err error) error {
 func (s *story) cause() cause {
 	p := s.Progress()
 	hits := s.hits()
-	hasRetried := p.Hits > 1 && (!s.IsBlind() || p.LastHit.Sub(p.FirstHit) > settleFor)
+	hasRetried := p.Hits > 1 && (!s.IsBlind() || p.LastHit.Sub(p.FirstHit) > waits.Retries)
 	switch {
 	case s.deadLetters > 0:
 		return hastyDeadLetter
@@ -123,7 +122,7 @@ func (s *story) cause() cause {
 		return droppedBatch
 	case s.Action == stores.LoseResponse, s.hasSkippedRepeat():
 		return notIdempotent
-	case hasRetried, s.Holds && hits[0].Abandoned.Sub(hits[0].At) > time.Second:
+	case hasRetried, s.Holds && hits[0].Abandoned.Sub(hits[0].At) > waits.Timeout:
 		return givingUp
 	case hits[len(hits)-1].IsCommit && !s.Holds:
 		return ignoredCommit
@@ -151,7 +150,7 @@ func (s *story) hasSkippedRepeat() bool {
 // wasStillWriting reports whether the commit has preceded a request that was hit, or the end of one that was held.
 func (s *story) wasStillWriting() bool {
 	return slices.ContainsFunc(s.hits(), func(hit aim.Sighting) bool {
-		wasWaiting := s.Holds && (hit.Abandoned.IsZero() || hit.Abandoned.Sub(s.committed) > simultaneous)
+		wasWaiting := s.Holds && (hit.Abandoned.IsZero() || hit.Abandoned.Sub(s.committed) > waits.Simultaneous)
 		mayBeOfOther := s.IsBlind() && !hit.At.Equal(s.Progress().FirstHit)
 		return wasWaiting || s.committed.Before(hit.At) && !mayBeOfOther
 	})

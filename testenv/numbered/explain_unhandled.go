@@ -8,6 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
+
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
@@ -98,16 +100,20 @@ func (ex *explainer) findProofOfLoss(p overtaking) (proof string, isLost func(ch
 	const ofPosition = ", although the group's position has passed at least one of them"
 	keepsOrder := ex.spec.Keys == 0 && !ex.spec.AnyOrder && ex.unordered() == ""
 	isCommitted := func(m check.Placed) bool { return m.Below(p.committed) }
-	isAcknowledged := ex.watchAcknowledged()
-	isPassed := func(m check.Placed) bool { return keepsOrder && p.skipped[m.ID] || isCommitted(m) || isAcknowledged(m) }
-	switch hides := ex.backend.store.HidesDelivered(); {
-	case hides && ex.backend.kind == onKafka && p.isCommitted:
+	isAcknowledged := func(m check.Placed) bool { return m.AckSent }
+	isPassed := func(m check.Placed) bool { return keepsOrder && p.skipped[m.ID] || isCommitted(m) || m.AckSent }
+	size := func() int {
+		g, _ := ex.readGroup(ex.began) // The links know a size too.
+		return g.Size
+	}
+	switch hides := ex.backend.HidesDelivered(); {
+	case hides && !ex.traits.RunsAhead && p.isCommitted:
 		return ofPosition, isCommitted
-	case hides && ex.backend.kind == onRocketMQ && slices.ContainsFunc(p.messages, isAcknowledged):
+	case ex.hidesAcknowledgements() && slices.ContainsFunc(p.messages, isAcknowledged):
 		return ", although the consumer has sent an acknowledgement for at least one of them", isAcknowledged
 	case !hides && len(p.skipped) > 0 && slices.ContainsFunc(p.messages, isPassed):
 		return ", although later messages were handled", isPassed
-	case !hides && p.isCommitted && len(p.late) == 0 && ex.readGroup(ex.began).size > 1: // One member may handle nothing.
+	case !hides && p.isCommitted && len(p.late) == 0 && size() > 1: // One member may handle nothing.
 		return ofPosition, isCommitted
 	}
 	return "", nil
@@ -187,10 +193,10 @@ func (ex *explainer) considerHandler(p overtaking, missing map[history.ID]bool, 
 
 // considerSubscription adds that a Pulsar subscription is gone, if it has had a position.
 func (ex *explainer) considerSubscription(err error) error {
-	if ex.backend.kind != onPulsar {
+	if !ex.traits.Pushes {
 		return err
 	}
-	ctx, cancel := ex.limited(bestEffortLimit)
+	ctx, cancel := ex.limited(waits.BestEffort)
 	defer cancel()
 	former := ex.position()
 	current, _ := ex.committed(ctx) // A broker that does not respond says nothing about the subscription.
@@ -237,11 +243,11 @@ type overtaking struct {
 // the consumer a moment to handle it.
 func (ex *explainer) lookAhead(missing map[history.ID]bool) (p overtaking) {
 	ex.report.T.Helper()
-	limit := bestEffortLimit
+	limit := time.Duration(waits.BestEffort)
 	if !ex.isReadOnly() {
 		limit = check.UsualLimit
 		ex.noteWrite("appends a message to each partition of %q, to see whether the consumer has skipped the earlier ones")
-		ctx, cancel := ex.limited(bestEffortLimit)
+		ctx, cancel := ex.limited(waits.BestEffort)
 		if _, err := ex.reference.AppendToAll(ctx, 1); err != nil { // The broker may be the reason that messages are missing.
 			ex.env.Note("the reference client: %v", err)
 		}
@@ -277,30 +283,9 @@ func (ex *explainer) lookAhead(missing map[history.ID]bool) (p overtaking) {
 		}
 		return p
 	}
-	ex.await(ex.scaled(settleFor), func() bool { return topic.Query(look).isCaughtUp })
+	ex.awaitThat(waits.Settle, func() bool { return topic.Query(look).isCaughtUp })
 	ex.results.awaitResults()
 	return topic.Query(look)
-}
-
-// watchAcknowledged returns a function that reports whether the consumer had acknowledged a message by the time of this call.
-// Behind RocketMQ's proxy, only the links show that. A Pulsar subscription's position does not while an earlier message waits.
-func (ex *explainer) watchAcknowledged() func(check.Placed) bool {
-	switch {
-	case ex.backend.kind == onPulsar:
-		dispatched := ex.dispatched()
-		return func(m check.Placed) bool { return !dispatched[m.Offset].Acknowledged.IsZero() }
-	case !ex.hidesAcknowledgements():
-		return func(check.Placed) bool { return false }
-	}
-	isSettled := map[history.ID]bool{}
-	for _, m := range ex.owners.Leases.Tally().Messages(ex.groupName) {
-		isConfirmed := !m.Acknowledged.IsZero() && time.Since(m.Acknowledged) > settleFor
-		isApplied := m.IsInDoubt && time.Since(m.Due) > redeliveryDelay/2 // Otherwise it would have been redelivered.
-		if isConfirmed || isApplied {
-			isSettled[ex.find(ex.form.Value(m.Body))] = true
-		}
-	}
-	return func(m check.Placed) bool { return isSettled[m.ID] }
 }
 
 // reportUnhandled fails the case, and reports whether the check has passed nevertheless.
@@ -311,11 +296,12 @@ func (ex *explainer) reportUnhandled(topic *check.Topic, result check.Result, a 
 	slices.SortFunc(unhandled, byNumber)
 	ex.stops.rejectOutsideCaller()
 	ex.rejectUnseenMode(topic, unhandled)
-	if ex.readsCompacted() && ex.spec.Keys == 0 {
+	if ex.backend.Mode().ReadsCompacted && ex.spec.Keys == 0 {
 		c.Hint = "from Pulsar 3.2 on, compaction drops the messages without a key from a ReadCompacted consumer: " +
 			"set Keys in the topic's Spec"
 	}
 	latest := ex.reread(topic)
+	ex.noteAcknowledgements(latest) // A later one does not count, because its message may still be in the handler.
 	gone := findGone(latest, unhandled)
 	remarks := ex.results.considerResults(unhandled, ex.considerCompaction(unhandled, errors.New("")))
 	ex.rejectPoisonMistakes()
@@ -334,3 +320,17 @@ func (ex *explainer) reportUnhandled(topic *check.Topic, result check.Result, a 
 
 const restartAdvice = "this wait precedes the next fault, and lasts while the consumer makes progress; to allow more, " +
 	"call RequireHandled with a longer budget before that fault, or before RequireNoLoss"
+
+// withholding describes how the broker has withheld messages from the consumer for more than a moment, or returns "".
+func (ex *explainer) withholding() (why string) {
+	ctx, cancel := ex.limited(check.UsualLimit)
+	defer cancel()
+	ex.run(ctx, goal{budget: ex.scaled(waits.Settle), holds: func() bool {
+		var err error
+		if why, err = ex.backend.Withholds(ctx, ex.traits.Partitions); err != nil {
+			why = fmt.Sprintf("the reference client could not read the state of %q: %v", ex.groupName, err)
+		}
+		return why == ""
+	}})
+	return why
+}

@@ -1,20 +1,11 @@
 package numbered
 
 import (
-	"math"
-	"time"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
-)
-
-const (
-	// startLimit is how long a restart waits to learn whether the topic has a consumer.
-	startLimit = 10 * time.Second
-	// nackLimit outlasts the default delay of a Pulsar message after a Nack. That is a minute, and pulsar-client-go looks for such
-	// messages only once a minute.
-	nackLimit = 150 * time.Second
 )
 
 // beforeFault prepares the topic for a fault. It appends nothing, because a bug may need a quiet topic or an old commit.
@@ -52,7 +43,7 @@ func (t *Topic) noteStateBefore(next lifecycle.Fault) {
 	t.prepareInstance(next)
 	t.prepareTakeover(next)
 	if t.supply.appended && next.OfBroker && !t.owners.Faults.AnyActive() {
-		t.reader.backlog, t.reader.backlogErr = t.readWithoutAppending(bestEffortLimit)
+		t.reader.backlog, t.reader.backlogErr = t.readWithoutAppending(waits.BestEffort)
 		if t.reader.backlogErr == nil && countStored(t.reader.backlog, isUnhandled) == 0 {
 			t.reader.backlog = nil
 		}
@@ -75,7 +66,7 @@ func (t *Topic) noteStateBefore(next lifecycle.Fault) {
 		t.history.Append(history.Event{Kind: history.CommitsAtRisk})
 		t.group.isAtRisk.Store(true)
 	}
-	t.producer.sends.noteFault(t.producer.callers.hasCallUpTo(math.MaxInt64), t.phase.producerIsDue)
+	t.sends.noteFault(t.phase.producerIsDue)
 	t.phase.consumerIsDue = true
 	t.phase.producerIsDue = true
 	t.phase.hasCheckedLoss = false
@@ -92,7 +83,7 @@ func (t *Topic) prepareFirstFault() (awaitCommit func()) {
 		return nil
 	}
 	asOf := t.history.Now()
-	topic, err := t.readWithoutAppending(bestEffortLimit)
+	topic, err := t.readWithoutAppending(waits.BestEffort)
 	if err != nil {
 		return nil // The checks read the topic again.
 	}
@@ -107,7 +98,7 @@ func (t *Topic) prepareFirstFault() (awaitCommit func()) {
 	if !t.history.Query(hasDeliveries) {
 		return nil
 	}
-	t.noteSubscriptionType()
+	t.readMode()
 	if t.supply.feeding {
 		t.excuseMessagesBeforeStart(topic)
 	}
@@ -122,7 +113,6 @@ func (t *Topic) prepareInstance(next lifecycle.Fault) {
 	}
 	t.prepareAbsence(next)
 	t.noteMembers()
-	t.producer.producers.noteFault()
 }
 
 // prepareScaleOut requires the recovery from the earlier faults, because a new instance would hide a stall.
@@ -143,7 +133,7 @@ func (t *Topic) prepareRestart() {
 	t.report.T.Helper()
 	hasConsumer := func() bool { return t.history.Query(hasDeliveries) }
 	if t.supply.feeding || t.supply.appended {
-		t.await(t.scaled(startLimit), hasConsumer)
+		t.awaitThat(waits.Start, hasConsumer)
 	}
 	switch {
 	case !t.owners.Faults.AllowWork() || t.owners.Judge.HasFailures():
@@ -169,5 +159,5 @@ func (t *Topic) requireHandledBeforeRestart() {
 
 // ownAllowance returns the budget of a check for which the case has not chosen one.
 func (t *Topic) ownAllowance() allowance {
-	return allowance{limit: max(t.implicitBudget(), t.recoveryLimit()), precedesRestart: true}
+	return allowance{limit: max(t.implicitBudget(), t.scaled(t.traits.Recovery)), precedesRestart: true}
 }

@@ -6,6 +6,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
+
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/store"
@@ -37,8 +39,8 @@ type supply struct {
 	quietUntil atomic.Pointer[time.Time]
 }
 
-// beQuiet pauses the feed for at most d, because the consumer may be waiting for a full batch.
-func (fd *feeder) beQuiet(d time.Duration) { fd.quietUntil.Store(new(time.Now().Add(d))) }
+// beQuiet pauses the feed for a message that has to reach the consumer alone.
+func (fd *feeder) beQuiet() { fd.quietUntil.Store(new(time.Now().Add(fd.scaled(waits.Alone)))) }
 
 func (fd *feeder) endQuiet() { fd.quietUntil.Store(nil) }
 
@@ -78,15 +80,13 @@ func (fd *feeder) startFeed() (stop func()) {
 func (fd *feeder) feedFor(d time.Duration) {
 	fd.report.T.Helper()
 	fd.env.Note("the consumer is watched for %v, while the reference client feeds %q", d, fd.name)
-	defer fd.startFeed()()
-	poll.Sleep(fd.env.Context(), d)
+	fd.await(goal{budget: d, feeds: true, every: waits.AtTopic})
 }
 
-// pauseFeed returns once the feed's appends have ended.
-func (fd *feeder) pauseFeed() (resume func()) {
-	fd.report.T.Helper()
+// pauseFeed returns once the feed's appends have ended, or a limit has passed. Any goroutine may call it.
+func (fd *feeder) pauseFeed[D ~int64](limit D) (resume func()) {
 	fd.isFeedPaused.Store(true)
-	fd.await(fd.scaled(bestEffortLimit), func() bool { return fd.feeders.Load() == 0 })
+	fd.run(fd.env.Context(), goal{budget: fd.scaled(limit), holds: func() bool { return fd.feeders.Load() == 0 }})
 	return func() { fd.isFeedPaused.Store(false) }
 }
 
@@ -101,22 +101,13 @@ func (s pacedStore) Append(ctx context.Context, partition int, numbers []string)
 	for _, number := range numbers {
 		s.pace.noteAppended(s.find(number), partition, time.Now())
 	}
-	err := s.appendNotingOffsets(ctx, partition, numbers)
+	offsets, err := s.backend.AppendAt(ctx, partition, numbers)
+	for i, offset := range offsets { // No read shows them once compaction has removed the messages.
+		s.pace.noteOffset(s.find(numbers[i]), offset)
+	}
 	s.appends.note(partition, err)
 	if err != nil {
 		s.pace.noteFailed(partition, len(numbers))
-	}
-	return err
-}
-
-// appendNotingOffsets appends messages. On Kafka it notes their offsets, which no read shows once compaction has removed them.
-func (s pacedStore) appendNotingOffsets(ctx context.Context, partition int, numbers []string) error {
-	if s.backend.kind != onKafka {
-		return s.Topic.Append(ctx, partition, numbers)
-	}
-	offsets, err := s.backend.kafka.AppendAt(ctx, partition, numbers)
-	for i, offset := range offsets {
-		s.pace.noteOffset(s.find(numbers[i]), offset)
 	}
 	return err
 }
@@ -132,5 +123,5 @@ type feeder struct {
 	*base
 	supply
 	reader
-	waiter
+	appends appendLog
 }

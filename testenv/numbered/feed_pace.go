@@ -7,19 +7,15 @@ import (
 	"sync"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
+	"github.com/brokerfault/brokerfault/testenv/internal/workload/backend"
+
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 )
 
 const (
-	// feedInterval is the shortest time between two messages of a partition.
-	feedInterval = 50 * time.Millisecond
 	// maxFeedRate is the most messages in a second for all partitions. Each is a request, so more would keep the broker busy.
 	maxFeedRate = 400
-	// paceSpan is the time over which the consumer's speed is measured.
-	paceSpan = 2 * time.Second
-	// longPause is longer than most consumers need to store a batch. After such a pause, a consumer is probably not
-	// working, but waiting for more messages.
-	longPause = 10 * time.Second
 	// trickleFactor is how many times slower than the consumer's speed a partition is fed while its backlog is full.
 	// Feeding must not stop then: if the consumer has skipped the backlog, only a new message shows that it still reads.
 	trickleFactor = 20
@@ -33,7 +29,7 @@ const (
 // The backlog is the number of messages that are appended and not yet handled. A partition is fed at full speed while
 // its backlog is below its share of a limit, and otherwise gets only a trickle. The limit follows from two estimates:
 //
-//   - The consumer's speed is the most messages that it has handled within one paceSpan.
+//   - The consumer's speed is the most messages that it has handled within one waits.PaceSpan.
 //   - Its batch size is measured in rounds. A round ends when the consumer handles a message that was appended during
 //     that round. The round's largest backlog was therefore enough to fill a batch.
 type pace struct {
@@ -48,7 +44,7 @@ type pace struct {
 	// reachedAt is the latest time at which the consumer has handled its first message of a partition.
 	reachedAt time.Time
 
-	// recent holds the times of the messages handled within paceSpan of the latest one, counted from origin.
+	// recent holds the times of the messages handled within waits.PaceSpan of the latest one, counted from origin.
 	recent []time.Duration
 	origin time.Time
 	// latest is the message that was handled last.
@@ -68,12 +64,6 @@ type pace struct {
 	isBatchSizeFrozen bool
 }
 
-// location is an offset of a partition.
-type location struct {
-	partition int
-	offset    int64
-}
-
 // progress is how far the feed and the consumer have got in one partition.
 type progress struct {
 	// appended and handled are the highest indexes of the partition's appended and handled messages.
@@ -91,7 +81,7 @@ func (p progress) backlog() int { return max(0, p.appended-p.handled-p.failed) }
 
 // interval returns the shortest time between two messages of a partition.
 func (p *pace) interval() time.Duration {
-	return max(feedInterval, p.minInterval, time.Duration(len(p.partitions))*time.Second/maxFeedRate)
+	return max(waits.Feed, p.minInterval, time.Duration(len(p.partitions))*time.Second/maxFeedRate)
 }
 
 // wants reports whether a partition needs a message.
@@ -121,12 +111,12 @@ func (p *pace) backlogLimit(now time.Time) int {
 // trickleInterval returns the time between two messages of a partition whose share of the backlog limit is used up.
 func (p *pace) trickleInterval(at progress, limit int) time.Duration {
 	if p.topSpeed == 0 {
-		return time.Second
+		return waits.Trickle
 	}
-	// The consumer handles topSpeed messages of all partitions in one paceSpan. It therefore handles that many of each
-	// partition in one paceSpan times the number of partitions.
-	spanOfAll := paceSpan * time.Duration(len(p.partitions))
-	interval := max(time.Second, trickleFactor*spanOfAll/time.Duration(p.topSpeed))
+	// The consumer handles topSpeed messages of all partitions in one waits.PaceSpan. It therefore handles that many of each
+	// partition in one waits.PaceSpan times the number of partitions.
+	spanOfAll := waits.PaceSpan * time.Duration(len(p.partitions))
+	interval := max(waits.Trickle, trickleFactor*spanOfAll/time.Duration(p.topSpeed))
 
 	// The top speed overrates a consumer that works in bursts, whose backlog then keeps growing. A backlog of twice the
 	// partition's share therefore doubles the interval. The share is rounded up, so that it is never zero.
@@ -145,7 +135,7 @@ func (p *pace) trickleInterval(at progress, limit int) time.Duration {
 // every round large, and the estimate could never shrink.
 func (p *pace) mayAwaitBatch(now time.Time) bool {
 	silence := now.Sub(p.origin) - p.recent[len(p.recent)-1]
-	return silence > longPause || p.isBatchSizeFrozen && silence > paceSpan
+	return silence > waits.Batch || p.isBatchSizeFrozen && silence > waits.PaceSpan
 }
 
 // startingLimit returns the backlog limit for a consumer that has handled nothing yet. It grows with the cube of the
@@ -225,7 +215,7 @@ func (p *pace) noteHandled(id history.ID, now time.Time) {
 	p.origin = cmp.Or(p.origin, now)
 	latest := now.Sub(p.origin)
 	p.recent = append(p.recent, latest)
-	for latest-p.recent[0] >= paceSpan {
+	for latest-p.recent[0] >= waits.PaceSpan {
 		p.recent = p.recent[1:]
 	}
 	p.topSpeed = min(max(p.topSpeed, len(p.recent)), cmp.Or(p.maxSpeed, math.MaxInt))
@@ -236,7 +226,7 @@ func (p *pace) noteHandled(id history.ID, now time.Time) {
 func (p *pace) limitSpeed(messages int, took time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.maxSpeed = max(len(p.partitions), int(float64(messages)*paceSpan.Seconds()/took.Seconds()))
+	p.maxSpeed = max(len(p.partitions), int(float64(messages)*waits.PaceSpan.Seconds()/took.Seconds()))
 	p.topSpeed = min(p.topSpeed, p.maxSpeed)
 }
 
@@ -328,10 +318,10 @@ func (p *pace) noteOffset(id history.ID, offset int64) {
 }
 
 // locationOf returns where Kafka has stored a message of the reference client, or nil.
-func (p *pace) locationOf(id history.ID) *location {
+func (p *pace) locationOf(id history.ID) *backend.Place {
 	at, appended := p.placeOf(id)
 	if !appended || at.offset < 0 {
 		return nil
 	}
-	return &location{at.partition, at.offset}
+	return &backend.Place{Partition: at.partition, Offset: at.offset}
 }

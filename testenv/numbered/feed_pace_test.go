@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
+
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
@@ -35,7 +37,7 @@ func (s *simulation) run(limit time.Duration, done func() bool) time.Duration {
 	for ; s.now-began < limit && !done(); s.now += 10 * time.Millisecond {
 		now := time.Unix(0, 0).Add(s.now)
 		for p := range s.pace.partitions {
-			if s.now%feedInterval == 0 && s.pace.wants(p, now) {
+			if s.now%waits.Feed == 0 && s.pace.wants(p, now) {
 				s.last++
 				s.pace.noteAppended(s.last, p, now)
 				s.stored = append(s.stored, s.last)

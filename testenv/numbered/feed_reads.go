@@ -9,6 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
+
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
@@ -48,8 +50,8 @@ func (fd *feeder) readBack(read func(context.Context) (*check.Topic, error)) *ch
 }
 
 // readWithoutAppending reads all partitions. It may miss the latest messages, so its result marks no message as required.
-func (fd *feeder) readWithoutAppending(limit time.Duration) (*check.Topic, error) {
-	partitions, err := fd.reference.readVisible(fd.env.Context(), fd.scaled(limit+fd.reference.timeToRead()))
+func (fd *feeder) readWithoutAppending[D ~int64](limit D) (*check.Topic, error) {
+	partitions, err := fd.reference.readVisible(fd.env.Context(), fd.scaled(limit)+fd.scaled(fd.reference.timeToRead()))
 	if err != nil {
 		return nil, fmt.Errorf("%q: %w", fd.name, err)
 	}
@@ -70,7 +72,7 @@ func (fd *feeder) readNow() *check.Topic {
 
 // reread returns a new read without appending, or the earlier one if that fails.
 func (fd *feeder) reread(earlier *check.Topic) *check.Topic {
-	topic, _ := fd.readWithoutAppending(bestEffortLimit)
+	topic, _ := fd.readWithoutAppending(waits.BestEffort)
 	return cmp.Or(topic, earlier)
 }
 
@@ -87,7 +89,7 @@ func (fd *feeder) withReferenceFor(more time.Duration, step func(context.Context
 	limit := fd.scaled(check.ConsumerLimit)
 	finalFrom := time.Now()
 	if fd.phase.hasFault { // A limit that a fault has lowered may take a moment to return.
-		finalFrom = finalFrom.Add(fd.scaled(settleFor))
+		finalFrom = finalFrom.Add(fd.scaled(waits.Settle))
 	}
 	var failingSince time.Time
 	wait := poll.Options{Budget: limit + fd.scaled(more), Every: workload.PollInterval}
@@ -147,18 +149,6 @@ func hasDeliveries(s *history.State) bool {
 	return false
 }
 
-// placedWhere returns the stored messages that meet a condition.
-func placedWhere(topic *check.Topic, meets func(*check.View, check.Placed) bool) []check.Placed {
-	return topic.Query(func(v *check.View) (found []check.Placed) {
-		for p := range v.Deliverable() {
-			if meets(v, p) {
-				found = append(found, p)
-			}
-		}
-		return found
-	})
-}
-
 func idsOf(messages []check.Violation) []history.ID {
 	return seq.Map(messages, func(m check.Violation) history.ID { return m.ID })
 }
@@ -182,12 +172,12 @@ func (fd *feeder) readForConsumer() *check.Topic {
 	if i < 0 {
 		return fd.appendAndRead(fd.reference.Read)
 	}
-	limit := bestEffortLimit
-	if fd.backend.promises.FailsOver && (faults[i].SparesNodes || !faults[i].HitsNodes) {
+	limit := time.Duration(waits.BestEffort)
+	if fd.traits.FailsOver && (faults[i].SparesNodes || !faults[i].HitsNodes) {
 		limit = check.ConsumerLimit
 	}
 	fd.noteWrite("appends a message to each partition of %q, to see whether the fault prevents writes")
-	wait := poll.Options{Budget: owners.Settings.Scaled(limit), Every: time.Second}
+	wait := poll.Options{Budget: owners.Settings.Scaled(limit), Every: waits.AtTopic}
 	_, err := poll.Until(fd.env.Context(), wait, func(ctx context.Context) error {
 		_, err := fd.reference.AppendToAll(ctx, 1)
 		return err
@@ -207,4 +197,12 @@ func (fd *feeder) readForConsumer() *check.Topic {
 	}
 	fd.env.Note("%s: that prevents writes, so only the messages from before the fault are required", faults[i].Name)
 	return check.Record(fd.history, 0, fd.backlog.Read.Partitions)
+}
+
+// rejectUnfit ends the case if an error says that the broker does not take the messages of its Spec.
+func (fd *feeder) rejectUnfit(err error) {
+	if rejection, is := errors.AsType[*store.RejectionError](err); is {
+		fd.report.T.Helper()
+		fd.owners.Reject("the broker rejects the reference client's message to %q: %v", fd.name, rejection)
+	}
 }

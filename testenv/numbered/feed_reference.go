@@ -38,10 +38,10 @@ type referenceTopic struct {
 func newReferenceTopic(s pacedStore, healthy string) *referenceTopic {
 	r := &referenceTopic{
 		Topic:      &workload.Topic{Store: s, History: s.history, Base: s.numberBase},
-		mirror:     newMirror(s.backend.store, s.history, s.backend.partitions, s.keyOfID),
+		mirror:     newMirror(s.backend, s.history, s.traits.Partitions, s.keyOfID),
 		mayCompact: s.mayCompact, valueBytes: len(s.form.Stored(healthy)),
 	}
-	r.SetPartitions(s.backend.partitions)
+	r.SetPartitions(s.traits.Partitions)
 	return r
 }
 

@@ -8,6 +8,7 @@ type recorder struct {
 	excuses
 	removals
 	poison
+	sends   sendLog
 	stops   *stops
 	shots   *shots
 	results *results

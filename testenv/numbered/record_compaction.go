@@ -8,6 +8,8 @@ import (
 	"math"
 	"slices"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/workload/backend"
+
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/kafka/reference"
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
@@ -140,7 +142,7 @@ func (rc *recorder) reached(v *check.View) iter.Seq[keyed] {
 // findReplaced returns those of the messages that a read lacks, and whose keys fit a compaction.
 func (rc *recorder) findReplaced(v *check.View, messages []history.ID) []history.ID {
 	missing := seq.Filter(messages, func(id history.ID) bool { return v.Copies(id) == 0 })
-	if len(missing) == 0 || !rc.isCompactable() {
+	if len(missing) == 0 || !rc.traits.Compacts {
 		return nil
 	}
 	return compacted(rc.allKeyed(v.State, missing), rc.remaining(v))
@@ -157,7 +159,7 @@ type survey struct {
 	*check.Topic
 	// gaps has the offsets without a record. Each message that compaction has removed has left one, whereas a message that was
 	// never stored has not.
-	gaps map[location]bool
+	gaps map[backend.Place]bool
 	// absent has the acknowledged messages that the read lacks.
 	absent []history.ID
 }
@@ -171,9 +173,9 @@ func (rc *recorder) readGaps() *survey {
 	ctx, cancel := rc.limited(check.UsualLimit + rc.reference.timeToRead())
 	defer cancel()
 	asOf := rc.history.Now()
-	partitions := make([][]history.Stored, rc.backend.partitions)
+	partitions := make([][]history.Stored, rc.traits.Partitions)
 	layouts, err := store.ReadEach(ctx, len(partitions), func(ctx context.Context, p int) (reference.Layout, error) {
-		return rc.backend.kafka.Survey(ctx, p, func(r store.Record) {
+		return rc.backend.Survey(ctx, p, func(r store.Record) {
 			record := rc.history.Stored(r.Offset, r.Value)
 			if record.ID == 0 {
 				record = record.With(history.Texts{Key: r.Key})
@@ -185,7 +187,7 @@ func (rc *recorder) readGaps() *survey {
 		rc.env.Note("the reference client could not read the offsets of %q: %v", rc.name, err)
 		return nil
 	}
-	s := &survey{gaps: map[location]bool{}}
+	s := &survey{gaps: map[backend.Place]bool{}}
 	for p, layout := range layouts {
 		rc.history.Promises().Sort(partitions[p])
 		if !mayDelete && layout.Start > 0 { // Some implementations move the start when they compact.
@@ -193,7 +195,7 @@ func (rc *recorder) readGaps() *survey {
 		}
 		for _, gap := range layout.Gaps {
 			for offset := gap.From; offset < gap.To; offset++ {
-				s.gaps[location{p, offset}] = true
+				s.gaps[backend.Place{Partition: p, Offset: offset}] = true
 			}
 		}
 	}
@@ -224,10 +226,10 @@ func (rc *recorder) markCompacted() {
 // only once the consumer has handled a later message with the key. It rereads the topic, because the cleaner keeps working.
 func (rc *recorder) releaseCompacted(topic *check.Topic) {
 	rc.report.T.Helper()
-	if rc.readsCompacted() {
+	if rc.backend.Mode().ReadsCompacted {
 		rc.release(check.ConsumerComplete, byView, rc.findLeftOut(topic))
 	}
-	if !rc.isCompactable() || len(topic.Glance(check.ConsumerComplete).Violations) == 0 {
+	if !rc.traits.Compacts || topic.Holds(check.ConsumerComplete) {
 		return
 	}
 	s := rc.readGaps()
@@ -235,8 +237,8 @@ func (rc *recorder) releaseCompacted(topic *check.Topic) {
 		return
 	}
 	demands := rc.demands()
-	isUnreceived := func(at location) bool {
-		return demands[at.partition].Omits(at.offset) || at.offset < demands[at.partition].Start()
+	isUnreceived := func(at backend.Place) bool {
+		return demands[at.Partition].Omits(at.Offset) || at.Offset < demands[at.Partition].Start()
 	}
 	var omitted, passed []history.ID
 	hasUnhandled := s.Query(func(v *check.View) bool {
@@ -244,7 +246,7 @@ func (rc *recorder) releaseCompacted(topic *check.Topic) {
 		passed = rc.findSuperseded(v, rc.findReplaced(v, undelivered))
 		// Each replica has its own cleaner, so the consumer may have read one that was further ahead.
 		omitted = rc.findSuperseded(v, idsOf(v.Where(func(p check.Placed) bool {
-			return rc.backend.hasReplicas && isUnhandled(p) && demands[p.Partition].Omits(p.Offset)
+			return rc.traits.HasReplicas && isUnhandled(p) && demands[p.Partition].Omits(p.Offset)
 		})))
 		return slices.ContainsFunc(passed, func(id history.ID) bool { return v.Record(id).Handled == 0 })
 	})

@@ -3,83 +3,39 @@ package numbered
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"sync/atomic"
-	"time"
 
-	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/internal/broker/rocketmq"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
+	"github.com/brokerfault/brokerfault/testenv/internal/workload/backend"
+
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/store"
 )
 
-// deadLetterInterval is the time between two reads of the dead-letter topic during a wait.
-const deadLetterInterval = 300 * time.Millisecond
-
-// maxRetries replaces RocketMQ's 16 retries, which would take longer than a usual budget.
-const maxRetries = 3
-
 // deadLetters is the topic in which the poison messages belong.
 type deadLetters struct {
-	store      store.Topic
-	partitions int
+	backend.DeadLetters
 	// reading guards tail.
 	reading chan struct{}
 	tail    store.Tail
 	// unknown is the first value that is no numbered message, and unknownVaries says that there are different ones.
 	unknown       atomic.Pointer[string]
 	unknownVaries atomic.Bool
-	// lacksOrigin says that a dead letter on RocketMQ does not name its topic.
-	lacksOrigin atomic.Bool
 }
 
 // createDeadLetters creates the dead-letter topic, so that it keeps its messages and can be read before its first one.
-func (rc *recorder) createDeadLetters(broker any) (err error) {
+func (rc *recorder) createDeadLetters() (err error) {
 	d := &rc.deadLetters
 	d.reading = make(chan struct{}, 1)
-	rc.deadLetterTopic = cmp.Or(rc.spec.DeadLetters, rc.name+"-"+rc.groupName+"-DLQ")
-	if rc.backend.kind == onRocketMQ {
-		rc.deadLetterTopic = cmp.Or(rc.spec.DeadLetters, "%DLQ%"+rc.groupName)
-	}
-	if rc.deadLetterTopic != "%DLQ%"+rc.groupName { // Only RocketMQ's brokers note the topic in a dead letter.
+	rc.deadLetterTopic = cmp.Or(rc.spec.DeadLetters, rc.traits.DeadLetterTopic)
+	if hasOrigins := rc.traits.MovesDeadLetters && rc.deadLetterTopic == rc.traits.DeadLetterTopic; !hasOrigins {
 		rc.rejectSharedDeadLetters()
 	}
-	d.partitions = rc.backend.partitions // A service may write a dead letter to the partition of its message.
-	switch broker := broker.(type) {
-	case *testenv.Kafka:
-		s := rc.backend.kafka
-		s.Topic = rc.deadLetterTopic
-		s.Encoding = rc.keepingUnknown(s.Encoding)
-		d.store = s
-		err = broker.CreateTopic(rc.env.Context(), rc.deadLetterTopic, d.partitions)
-	case *testenv.Pulsar:
-		d.partitions = 1
-		spec := store.Spec{Name: rc.deadLetterTopic, Encoding: rc.keepingUnknown(rc.backend.pulsar.Encoding)}
-		d.store, err = store.CreatePulsar(rc.env, broker, spec)
-	case *testenv.RocketMQ:
-		s, _ := rc.backend.store.(store.RocketMQ)
-		s.Topic = rc.deadLetterTopic
-		s.Encoding = rc.keepingUnknown(s.Encoding)
-		s.Skips = rc.hasOtherOrigin
-		d.store = s
-		rc.env.Note("the harness limits the group %q to %d retries of a message", rc.groupName, maxRetries)
-		group := testenv.RocketMQGroup{Name: rc.groupName, Orderly: rc.spec.FIFO, MaxRetries: maxRetries, Backoff: time.Second}
-		err = errors.Join(broker.CreateGroup(rc.env.Context(), group),
-			broker.CreateTopic(rc.env.Context(), testenv.RocketMQTopic{Name: rc.deadLetterTopic, Queues: s.Queues}))
-	}
+	d.DeadLetters, err = rc.backend.CreateDeadLetters(rc.deadLetterTopic, rc.keepingUnknown)
 	rc.env.Note("the dead letters of %q belong in %q", rc.name, rc.deadLetterTopic)
 	rc.env.CloseAtEnd("the reader of the dead letters", d.tail.Close)
 	return err
-}
-
-// hasOtherOrigin reports whether a dead letter on RocketMQ, where a group has one queue for all of its topics, is another topic's.
-func (rc *recorder) hasOtherOrigin(m rocketmq.Message) bool {
-	origin := m.Origin(rc.groupName)
-	if origin == "" {
-		rc.deadLetters.lacksOrigin.Store(true)
-	}
-	return origin != "" && origin != rc.name
 }
 
 // rejectSharedDeadLetters ends the case if another topic has the same dead-letter topic. A dead letter that names
@@ -103,7 +59,7 @@ func (rc *recorder) readDeadLetters(ctx context.Context) error {
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
-	err := d.tail.Read(ctx, d.store, d.partitions, func(_ int, r store.Record) {
+	err := d.tail.Read(ctx, d.Topic, d.Partitions, func(_ int, r store.Record) {
 		e := history.Event{Kind: history.DeadLettered, Text: r.Value}
 		if id := rc.find(r.Value); id != 0 {
 			e = history.Event{Kind: history.DeadLettered, Span: history.One(id)}
@@ -125,7 +81,7 @@ func (rc *recorder) readDeadLetters(ctx context.Context) error {
 // goroutine may call it.
 func (rc *recorder) excuseDeadLetters() {
 	if rc.deadLetterTopic != "" && len(rc.shots.withHits()) > 0 {
-		ctx, cancel := rc.limited(bestEffortLimit)
+		ctx, cancel := rc.limited(waits.BestEffort)
 		defer cancel()
 		_ = rc.readDeadLetters(ctx) // The check of the dead letters reports a topic that cannot be read.
 	}

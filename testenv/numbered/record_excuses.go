@@ -90,7 +90,7 @@ func (rc *recorder) excuseMessagesBeforeStart(topic *check.Topic) {
 		return
 	}
 	started := map[int]bool{}
-	for p := range rc.backend.partitions { // The message with which the consumer began may have left the topic.
+	for p := range rc.traits.Partitions { // The message with which the consumer began may have left the topic.
 		first := rc.pace.firstHandled(p)
 		records := topic.Read.Partitions[p]
 		started[p] = first != 0 && len(records) > 0 && first < records[0].ID

@@ -7,6 +7,9 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
+	"github.com/brokerfault/brokerfault/testenv/internal/workload/backend"
+
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
@@ -69,7 +72,7 @@ func (rc *recorder) recognizePoison() {
 }
 
 // watchPoison has the topic mark its poison messages from now on, and creates the dead-letter topic.
-func (rc *recorder) watchPoison(broker any) {
+func (rc *recorder) watchPoison() {
 	rc.report.T.Helper()
 	if rc.spec.Poison != nil {
 		rc.reference.IsPoison = func(id history.ID) bool { return rc.spec.Poison(rc.numberOf(id)) }
@@ -79,7 +82,7 @@ func (rc *recorder) watchPoison(broker any) {
 	if rc.spec.NoDeadLetters || rc.spec.Poison == nil && rc.spec.DeadLetters == "" {
 		return
 	}
-	if err := rc.createDeadLetters(broker); err != nil {
+	if err := rc.createDeadLetters(); err != nil {
 		rc.owners.Reject("create the dead-letter topic: %v", err)
 	}
 }
@@ -130,7 +133,7 @@ func (rc *recorder) considerPoison(topic *check.Topic, unhandled []check.Violati
 	if rc.deadLetterTopic == "" {
 		return err
 	}
-	ctx, cancel := rc.limited(bestEffortLimit)
+	ctx, cancel := rc.limited(waits.BestEffort)
 	defer cancel()
 	if err := rc.readDeadLetters(ctx); err != nil {
 		rc.env.Note("the reference client: %v", err)
@@ -140,20 +143,21 @@ func (rc *recorder) considerPoison(topic *check.Topic, unhandled []check.Violati
 	})
 	if dead > 0 {
 		err = fmt.Errorf("%w; the dead-letter topic has %d of the unhandled messages, which are not poison", err, dead)
-		if rc.backend.kind == onRocketMQ {
-			err = fmt.Errorf("%w; if an outage needs more than %d retries, raise the group's MaxRetries with CreateGroup", err, maxRetries)
+		if rc.traits.MovesDeadLetters {
+			const format = "%w; if an outage needs more than %d retries, raise the group's MaxRetries with CreateGroup"
+			err = fmt.Errorf(format, err, backend.MaxRetries)
 		}
 	}
 	return err
 }
 
-// describeBlockage describes a consumer that stays at a poison message throughout settleFor, or returns "".
+// describeBlockage describes a consumer that stays at a poison message throughout waits.Settle, or returns "".
 func (rc *recorder) describeBlockage() string {
-	topic, err := rc.readWithoutAppending(bestEffortLimit)
+	topic, err := rc.readWithoutAppending(waits.BestEffort)
 	if err != nil || !rc.history.Query(hasDeliveries) {
 		return ""
 	}
-	rc.await(rc.scaled(settleFor), func() bool { return topic.Query(findBlockingPoison) == 0 })
+	rc.awaitThat(waits.Settle, func() bool { return topic.Query(findBlockingPoison) == 0 })
 	id := topic.Query(findBlockingPoison)
 	if id == 0 {
 		return ""

@@ -19,8 +19,8 @@ func (rc *recorder) findLeftOut(topic *check.Topic) []history.ID {
 	ctx, cancel := rc.limited(check.UsualLimit)
 	defer cancel()
 	isLeftOut := map[history.ID]bool{}
-	for p := range rc.backend.partitions {
-		values, err := rc.backend.pulsar.LeftOut(ctx, p)
+	for p := range rc.traits.Partitions {
+		values, err := rc.backend.LeftOut(ctx, p)
 		if err != nil { // The caller retries while it waits.
 			return nil
 		}
@@ -29,7 +29,7 @@ func (rc *recorder) findLeftOut(topic *check.Topic) []history.ID {
 		}
 	}
 	requests := rc.owners.Leases.Tally().Read()
-	dispatched := rc.dispatched()
+	dispatched := rc.backend.Deliveries()
 	inEntry := map[int64]int{}
 	for _, records := range topic.Read.Partitions {
 		for _, r := range records {
@@ -39,7 +39,7 @@ func (rc *recorder) findLeftOut(topic *check.Topic) []history.ID {
 	leftOut := seq.Filter(passed, func(p check.Placed) bool {
 		// The view keeps a batch as long as it has one of its messages, so a delivered entry proves the receipt of a
 		// message only if the entry has no others.
-		isReceived := inEntry[p.Offset] == 1 && requests.TrailOf(dispatched[p.Offset]).IsHeld
+		isReceived := inEntry[p.Offset] == 1 && requests.TrailOf(dispatched.Of(p)).IsHeld
 		return isLeftOut[p.ID] && !isReceived
 	})
 	return seq.Map(leftOut, func(p check.Placed) history.ID { return p.ID })
@@ -64,7 +64,7 @@ func passedOver(v *check.View) (passed []check.Placed) {
 // could not see whether the consumer uses it.
 func (rc *recorder) rejectUnseenMode(topic *check.Topic, unhandled []check.Violation) {
 	rc.report.T.Helper()
-	if rc.backend.kind != onPulsar || len(rc.consumerModes()) > 0 {
+	if !rc.backend.Mode().IsUnseen {
 		return
 	}
 	if len(rc.findLeftOut(topic)) == len(unhandled) {

@@ -8,7 +8,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/broker/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
@@ -22,10 +21,10 @@ type removals struct {
 	storedAtFault check.Census
 }
 
-func (rc *recorder) noteRemoval(how kafka.Removal) {
-	if how == kafka.Expired {
+func (rc *recorder) noteRemoval(isExpiry bool) {
+	if isExpiry {
 		rc.history.Append(history.Event{Kind: history.Expired})
-		rc.excuses.expiredUpTo.Store(int64(rc.history.Len()))
+		rc.expiredUpTo.Store(int64(rc.history.Len()))
 	} else {
 		rc.askedUpTo.Store(int64(rc.history.Len()))
 	}
@@ -89,10 +88,10 @@ func (rc *recorder) restoreHandled(topic *check.Topic) *check.Topic {
 		if at == nil || rc.isDiscarded(id) {
 			continue
 		}
-		records := topic.Read.Partitions[at.partition]
-		if len(records) > 0 && at.offset < records[len(records)-1].Offset { // Otherwise it may be newer than the read.
-			record := history.Stored{Offset: at.offset, ID: id}.With(history.Texts{OrderKey: rc.keyOfID(id)})
-			restored[at.partition] = append(restored[at.partition], record)
+		records := topic.Read.Partitions[at.Partition]
+		if len(records) > 0 && at.Offset < records[len(records)-1].Offset { // Otherwise it may be newer than the read.
+			record := history.Stored{Offset: at.Offset, ID: id}.With(history.Texts{OrderKey: rc.keyOfID(id)})
+			restored[at.Partition] = append(restored[at.Partition], record)
 		}
 	}
 	if len(restored) == 0 {

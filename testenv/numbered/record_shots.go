@@ -6,6 +6,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
+
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/aim"
@@ -110,15 +112,14 @@ func (s *aimedShot) hits() []aim.Sighting {
 	return seq.Filter(s.Sightings(), func(seen aim.Sighting) bool { return seen.IsHit })
 }
 
-// patience returns after which time without a request the service is taken to have given up.
-func (s *aimedShot) patience() time.Duration {
-	const least = 3 * time.Second
+// patienceWith returns after which time without a request the service is taken to have given up.
+func (b *base) patienceWith(s *aimedShot) time.Duration {
 	var longest time.Duration
 	hits := s.hits()
 	for i := 1; i < len(hits) && len(hits) == s.Progress().Hits; i++ {
 		longest = max(longest, hits[i].At.Sub(hits[i-1].At))
 	}
-	return least + 2*longest
+	return b.scaled(waits.Retry) + 2*longest
 }
 
 // mayHaveStored reports whether a store may have the message in some form, such as in an inbox, from which its result can follow.

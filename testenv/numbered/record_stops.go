@@ -7,20 +7,14 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
+
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
-)
-
-// Only a case that is about to fail waits for these limits.
-const (
-	// lagLimit is how long a store may take to list what it has confirmed, or the case's own reader to report it.
-	lagLimit = 10 * time.Second
-	// reportLimit is how long a function has to return to show that it does not wait for a call of Handled.
-	reportLimit = 5 * time.Second
 )
 
 // stops has the stops of a service that have left committed messages unfinished. It is safe for concurrent use.
@@ -69,17 +63,17 @@ func (t *Topic) noteUnfinished(at service.Stop) {
 		return
 	}
 	t.updatePosition()
-	topic, err := t.readWithoutAppending(bestEffortLimit)
+	topic, err := t.readWithoutAppending(waits.BestEffort)
 	if err != nil {
 		t.owners.Record.Timeline().Add("note", "%q could not be read when the instance had stopped: %v", t.Name, err)
 		return
 	}
-	isUnfinished := t.watchUnfinished(topic)
+	committed := t.findUnfinished(topic)
 	find := func() []check.Placed {
 		t.pollDeadLetters()
-		return placedWhere(topic, isUnfinished)
+		return seq.Filter(committed, func(p check.Placed) bool { return !t.history.IsHandled(p.ID) })
 	}
-	usual := poll.In(t.usualLag() + time.Second)
+	usual := poll.In(t.usualLag() + t.scaled(waits.Idle))
 	isHeld := func(p check.Placed) bool { return t.shots.isHeld(p.ID) }
 	isComplete := func() bool {
 		unfinished := find()
@@ -121,12 +115,10 @@ func (t *Topic) awaitReports(at service.Stop, isComplete func() bool) bool {
 	}
 	// Whatever a program has stored counts, however late it shows.
 	mayLag := !at.IsAtHandler && (!at.IsProgram() || !t.results.isDeclared())
-	for deadline := poll.In(t.scaled(lagLimit)); mayLag && !isComplete() && !deadline.HasPassed(); {
-		if !poll.Sleep(t.env.Context(), t.pause()) {
-			return false
-		}
+	if mayLag {
+		t.run(t.env.Context(), goal{holds: isComplete, budget: t.scaled(waits.Lag)})
 	}
-	return true
+	return t.env.Context().Err() == nil
 }
 
 // dropsReport reports whether a message counts as lost at a stop, although it is reported as handled now. caller is the service
@@ -142,13 +134,14 @@ func (ss *stops) dropsReport(id history.ID, caller *service.Runner) bool {
 		return false
 	}
 	ss.history.Append(history.Event{Kind: history.Outlived, Actor: s.Number, Span: history.One(id)})
-	if s.IsAtHandler {
+	if s.IsAtHandler && caller == nil {
 		ss.testCaller(s)
 	}
 	return true
 }
 
-// testCaller blocks a dropped call of Handled until the call is seen to be the service's own work: either the function waits
+// testCaller is for a caller that the service has not started. It blocks its dropped call of Handled until
+// the call is seen to be the service's own work: either the function waits
 // for it, or the next instance reports a message without it. A reader of a store, which outlives the service, shows neither.
 func (ss *stops) testCaller(s *stop) {
 	if s.isAwaited.Load() {
@@ -157,7 +150,7 @@ func (ss *stops) testCaller(s *stop) {
 	select {
 	case <-s.Done():
 	case <-ss.owners.Services.Released():
-	case <-time.After(ss.scaled(reportLimit)):
+	case <-time.After(ss.scaled(waits.Return)):
 		s.isAwaited.Store(true)
 		return
 	}

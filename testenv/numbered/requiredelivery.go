@@ -122,7 +122,8 @@ type deliveryTest struct {
 }
 
 func newDeliveryTest(t *Topic) *deliveryTest {
-	return &deliveryTest{topic: t, spec: &t.spec, env: t.env, owners: hooks.Of(t.env), broker: t.broker, nodes: t.wholeBroker()}
+	all, _ := t.backend.Nodes()
+	return &deliveryTest{topic: t, spec: &t.spec, env: t.env, owners: hooks.Of(t.env), broker: t.broker, nodes: all}
 }
 
 // start opens the producer, and returns once it sends steadily.

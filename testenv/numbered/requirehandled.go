@@ -3,9 +3,10 @@ package numbered
 import (
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
+
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
-	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
 
@@ -84,7 +85,7 @@ func (t *Topic) beginConsumerCheck() {
 func (t *Topic) supplyConsumer(limit time.Duration) *check.Topic {
 	t.report.T.Helper()
 	if t.supply.feeding && !t.phase.hasFault {
-		t.await(limit, func() bool { return t.pace.firstUnreached() < 0 })
+		t.await(goal{budget: limit, holds: func() bool { return t.pace.firstUnreached() < 0 }})
 		t.excuseMessagesBeforeStart(t.readNow())
 	}
 	return t.readForConsumer()
@@ -112,7 +113,7 @@ func (t *Topic) awaitRecovery(required *check.Topic, a allowance) recovery {
 	t.results.recordRecovery(took, a.limit)
 	t.requireReturns(a.limit)
 	if t.isReadOnly() {
-		poll.Sleep(t.env.Context(), t.spec.WatchFor)
+		t.await(goal{budget: t.spec.WatchFor})
 		return r
 	}
 	r.topic, r.owed = t.watchConsumer(a, r.canWork)
@@ -129,7 +130,7 @@ func (t *Topic) watchConsumer(a allowance, canCommit bool) (_ *check.Topic, owed
 	t.phase.producerIsDue = !canCommit
 	if t.headStart == nil {
 		t.results.beginSteadyPeriod()
-		t.feedFor(settleFor + t.spec.WatchFor)
+		t.feedFor(t.scaled(waits.Settle) + t.spec.WatchFor)
 	}
 	if t.requireSettled(a.limit) {
 		t.headStart = nil // Its commits may be those of the former members.
@@ -184,11 +185,11 @@ func (t *Topic) requireSteadiness(topic *check.Topic, a allowance) {
 	c.Hint = repeatAdvice
 	recovered := t.history.Query(func(s *history.State) int { return s.SteadyAsOf })
 	for range steadyRounds {
-		if len(topic.Evaluate(c).Violations) == 0 {
+		if topic.Holds(c) {
 			break
 		}
 		t.history.Append(history.Event{Kind: history.Steady, AsOf: recovered})
-		t.feedFor(max(settleFor, min(a.limit/(steadyRounds+1), maxQuiet)))
+		t.feedFor(max(t.scaled(waits.Settle), min(a.limit/(steadyRounds+1), t.scaled(waits.Quiet))))
 		topic = t.requireNewRead(a)
 		if topic == nil {
 			return

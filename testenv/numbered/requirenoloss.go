@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
+
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
@@ -13,15 +15,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/aim"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
-)
-
-const (
-	// outageFor is how long a network or a broker is down in [Topic.RequireNoLoss].
-	outageFor = 2 * time.Second
-	// storeOutageFor is how long the link to a store is cut. A service may count the errors of connections apart from others.
-	storeOutageFor = 7 * time.Second
-	// heartbeatWithin is how long a message is held during a rebalance, of which a member learns with its next heartbeat.
-	heartbeatWithin = 3500 * time.Millisecond
 )
 
 // RequireNoLoss is the whole crash test of the service that consumes the topic. It feeds the topic, injects every usual fault
@@ -49,11 +42,12 @@ func (t *Topic) RequireNoLoss(s *testenv.Service) {
 	}
 	t.Feed()
 	c := &crashTest{Topic: t, runner: runner}
-	c.inject("a cut of the network", t.wholeBroker().Cut().For(outageFor))
+	all, storing := t.backend.Nodes()
+	c.inject("a cut of the network", all.Cut().For(waits.Outage))
 	c.failStores()
 	c.disturbGroup()
-	if kill, canKill := t.brokerKill(); canKill {
-		c.inject("a kill of the broker", kill.For(outageFor))
+	if !t.owners.Case.Concurrent && !t.nodes.IsAttached() {
+		c.inject("a kill of the broker", storing.Kill().For(waits.Outage))
 	}
 	c.inject("a redeployment", s.Redeploy())
 	if err := t.deployments.CheckKill(runner.Current()); err != nil && !runner.Current().IsProgram() {
@@ -105,7 +99,7 @@ func (c *crashTest) whileGathering(f testenv.Fault) testenv.Fault {
 		if err := c.next(minBurst, 1).send(ctx); err != nil {
 			return err
 		}
-		poll.Sleep(ctx, min(c.gathersFor()/2, receiveFor))
+		poll.Sleep(ctx, min(c.gathersFor()/2, c.scaled(waits.Receive)))
 		return apply(service.WithMoment(ctx, service.AsItIs))
 	}
 	return f
@@ -188,7 +182,7 @@ func (c *crashTest) failStore(point *aim.Point, link *lease.Dependency, isReadab
 	if link != nil {
 		series("lost responses of "+point.Name, aim.LoseResponses)
 		cut, _ := c.owners.CutFault(link, c.deployments).(testenv.Fault)
-		c.inject("a cut of the link to "+point.Name, cut.For(storeOutageFor))
+		c.inject("a cut of the link to "+point.Name, cut.For(waits.StoreOutage))
 	}
 }
 
@@ -196,48 +190,13 @@ func (c *crashTest) failStore(point *aim.Point, link *lease.Dependency, isReadab
 func (c *crashTest) disturbGroup() {
 	c.report.T.Helper()
 	c.requireRecovery()
-	switch broker := c.broker.(type) {
-	case *testenv.Kafka:
-		ctx, cancel := c.limited(check.UsualLimit)
-		defer cancel()
-		g, err := c.backend.kafka.Client.Describe(ctx, c.groupName)
-		if err != nil || g.Clients == 0 || g.Share || c.owners.Judge.HasFailures() {
-			return
+	ctx, cancel := c.limited(check.UsualLimit)
+	defer cancel()
+	for _, d := range c.backend.Disturbances(ctx) {
+		if d.WhileBusy && !c.owners.Judge.HasFailures() {
+			time.AfterFunc(c.scaled(waits.Heartbeat), c.runner.Occupy(c.env.Context()))
 		}
-		// In a group of KIP-848, only a member that loses a partition rebalances.
-		if g.Assignor != "stream" && (!g.ServerSide || c.backend.partitions > g.Clients) {
-			time.AfterFunc(heartbeatWithin, c.runner.Occupy(c.env.Context()))
-			c.inject("a rebalance", broker.Rebalance(c.groupName).For(service.AimInterval))
-			c.requireRecovery()
-		}
-		c.inject("an eviction", broker.EvictMembers(c.groupName))
+		c.inject(d.Name, d.Fault)
 		c.requireRecovery()
-	case *testenv.Pulsar:
-		if !c.nodes.IsAttached() {
-			c.inject("an unloading of the topic", broker.Unload(c.backend.pulsar.Partition(0)))
-			c.requireRecovery()
-		}
 	}
-}
-
-// wholeBroker returns all nodes of the topic's broker.
-func (t *Topic) wholeBroker() *testenv.Broker {
-	switch broker := t.broker.(type) {
-	case *testenv.Kafka:
-		return broker.Broker
-	case *testenv.Pulsar:
-		return broker.Broker
-	}
-	return t.broker.(*testenv.RocketMQ).Broker
-}
-
-// brokerKill returns the fault that kills the broker, and reports whether the case may inject it.
-func (t *Topic) brokerKill() (_ testenv.Fault, canKill bool) {
-	if t.owners.Case.Concurrent || t.nodes.IsAttached() {
-		return testenv.Fault{}, false
-	}
-	if broker, is := t.broker.(*testenv.RocketMQ); is { // The consumers of rocketmq-clients stall after a restart of the proxy.
-		return broker.BrokerNode().Kill(), true
-	}
-	return t.wholeBroker().Kill(), true
 }

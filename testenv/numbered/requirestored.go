@@ -3,21 +3,18 @@ package numbered
 import (
 	"cmp"
 	"slices"
-	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/observed"
-	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/judge"
 )
-
-// lingerLimit is how long a producer gets to send the messages that it has acknowledged early.
-const lingerLimit = 10 * time.Second
 
 const queueAdvice = "return each error from the function given to Send; " +
 	"if that function only queues the message, use Next, or set OnlyQueues in the topic's Spec"
@@ -97,16 +94,18 @@ func countAcknowledged(topic *check.Topic) int {
 func (t *Topic) awaitStored(topic *check.Topic, missing func(*check.Topic) []check.Violation) *check.Topic {
 	t.report.T.Helper()
 	first := topic
-	deadline := poll.In(t.scaled(t.lingerLimit()))
-	for len(missing(topic)) > 0 {
-		t.markCompacted()
-		if len(missing(topic)) == 0 || deadline.HasPassed() || !poll.Sleep(t.env.Context(), time.Second) {
-			break
+	isFirstLook := true
+	t.await(goal{budget: t.scaled(t.lingerLimit()), every: waits.AtTopic, holds: func() bool {
+		t.report.T.Helper()
+		if !isFirstLook {
+			topic = check.Peek(t.history, first.Read.AsOf, cmp.Or(t.appendAndRead(t.reference.Peek), topic).Read.Partitions)
 		}
-		if read := t.appendAndRead(t.reference.Peek); read != nil {
-			topic = check.Peek(t.history, first.Read.AsOf, read.Read.Partitions)
+		isFirstLook = false
+		if len(missing(topic)) > 0 {
+			t.markCompacted()
 		}
-	}
+		return len(missing(topic)) == 0
+	}})
 	if topic == first {
 		return first
 	}
@@ -130,7 +129,7 @@ func (t *Topic) judgeLoss(topic *check.Topic) {
 			err = judge.Unexplained(t.causeOfRemoval(), t.explainRemoved(topic, len(result.Violations), gone, err))
 		}
 		signs := t.signsOfLostSends(countAcknowledged(topic), len(result.Violations))
-		if signs.ClientAct != "" && t.producer.callers.wereUsed() && !t.spec.OnlyQueues {
+		if signs.ClientAct != "" && t.sends.usesSend() && !t.spec.OnlyQueues {
 			c.Hint = cmp.Or(c.Hint, queueAdvice)
 		}
 		err = judge.WithSigns(signs, err)
@@ -146,7 +145,7 @@ func (t *Topic) judgeStoredDuplicates(topic *check.Topic) {
 	switch {
 	case t.spec.Repeats:
 		return
-	case !t.backend.promises.Deduplicates && !t.spec.ExactlyOnce:
+	case !t.traits.Deduplicates && !t.spec.ExactlyOnce:
 		t.owners.Judge.NotApplicable(c.ID, "the broker may store a retry twice; set ExactlyOnce to forbid that")
 		return
 	case slices.Contains(t.owners.Leases.Observed().Values(observed.Idempotence), "off"):
@@ -162,7 +161,7 @@ func (t *Topic) judgeUnreported(topic *check.Topic) {
 	c := check.ProducerReturns.Saying("each message of Next is stored, or gets a result")
 	c.Symptom = evidence.Loss
 	c.Hint = "call done for each message, also if its send has failed"
-	isPending := func() bool { return len(topic.Glance(c).Violations) > 0 }
+	isPending := func() bool { return !topic.Holds(c) }
 	if t.owners.Judge.HasFailures() || !isPending() {
 		return
 	}
@@ -171,7 +170,7 @@ func (t *Topic) judgeUnreported(topic *check.Topic) {
 		t.countExcused(c, withoutResult, idsOf(topic.Evaluate(c).Violations))
 		return
 	}
-	t.await(t.scaled(check.ProducerLimit), func() bool { return !isPending() })
+	t.awaitThat(check.ProducerLimit, func() bool { return !isPending() })
 	topic = check.Record(t.history, topic.Read.AsOf, t.reread(topic).Read.Partitions)
 	t.judgeWith(topic, c, func(*check.Topic, history.ID) verdict.Signs {
 		return verdict.Signs{Unexplained: "the producer may have dropped them, or the case may have ignored their errors"}
@@ -180,7 +179,7 @@ func (t *Topic) judgeUnreported(topic *check.Topic) {
 
 func (t *Topic) judgeUnflushed(topic *check.Topic) {
 	t.report.T.Helper()
-	if len(topic.Evaluate(check.ServiceFlushes).Violations) > 0 {
+	if !topic.Holds(check.ServiceFlushes) {
 		t.judgeWith(topic, check.ServiceFlushes, func(*check.Topic, history.ID) verdict.Signs {
 			return verdict.Signs{ClientAct: "it has stopped before its producer had sent them"}
 		})

@@ -9,20 +9,17 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
+
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/aim"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 )
 
-const (
-	// minReadPause and maxReadPause bound the time between two reads of the results. Between them, the pause is readPauseFactor
-	// times as long as the latest read, so that a large table leaves most of a CPU to the service.
-	minReadPause, maxReadPause = 100 * time.Millisecond, 2 * time.Second
-	readPauseFactor            = 4
-	// resultsReadLimit is how long one read of the results may take.
-	resultsReadLimit = 10 * time.Second
-)
+// readPauseFactor is how many times as long as a read of the results the pause after it is, so that a large table leaves most of a
+// CPU to the service.
+const readPauseFactor = 4
 
 // Results is the place in which a consumer stores its work. [FromSQL], [FromFunc], [FromTopic] and [FromOutput]
 // return one, for [Topic.ReadResults].
@@ -41,7 +38,7 @@ type source struct {
 	// follow calls found for each value that was stored before the call, and that no earlier call has passed on. Order is
 	// required only among the values of one partition.
 	follow func(ctx context.Context, found func(partition int, value string)) error
-	// limit and minPause replace resultsReadLimit and minReadPause, unless they are zero.
+	// limit and minPause replace [waits.Results] and [waits.AtResults], unless they are zero.
 	limit, minPause time.Duration
 	// point holds the service's writes before they are stored. It is nil if the source cannot do that.
 	point *aim.Point
@@ -138,7 +135,7 @@ func (r *results) start() {
 
 // run reads the results until ctx ends. Only this goroutine reads them, which keeps the reads in order.
 func (r *results) run(ctx context.Context) {
-	minPause := cmp.Or(r.source.minPause, minReadPause)
+	minPause := cmp.Or(r.source.minPause, waits.AtResults)
 	for pause := minPause; ; {
 		done := make(chan error, 1)
 		select {
@@ -149,7 +146,7 @@ func (r *results) run(ctx context.Context) {
 		}
 		began := time.Now()
 		done <- r.read(ctx)
-		pause = min(max(minPause, readPauseFactor*poll.Since(began)), maxReadPause)
+		pause = min(max(minPause, readPauseFactor*poll.Since(began)), waits.AtLargeResults)
 	}
 }
 
@@ -172,7 +169,7 @@ func (r *results) read(ctx context.Context) error {
 }
 
 func (r *results) readLimit() time.Duration {
-	return r.scaled(cmp.Or(r.source.limit, resultsReadLimit))
+	return r.scaled(cmp.Or(r.source.limit, time.Duration(waits.Results)))
 }
 
 func (r *results) readStream(ctx context.Context) error {
@@ -266,7 +263,7 @@ func (r *results) catchUp(ctx context.Context) error {
 		if err == nil || poll.IsStopped(err) || r.owners.Judge.HasProgramFailed() {
 			return err
 		}
-		if !poll.Sleep(ctx, minReadPause) {
+		if !poll.Sleep(ctx, waits.AtResults) {
 			return r.explainTimeout()
 		}
 	}

@@ -157,7 +157,7 @@ func (r *results) noteListOrder(topic *check.Topic) {
 		return
 	}
 	r.history.Append(history.Event{Kind: history.Shuffled})
-	if len(topic.Glance(check.ConsumerOrder).Violations) == 0 {
+	if topic.Holds(check.ConsumerOrder) {
 		r.owners.Judge.LeftOut(check.ConsumerOrder.ID, r.source.name+" does not list the results in the order in which "+
 			"they were stored, so a brief reordering does not show; order them by a growing ID, or set AnyOrder")
 	}

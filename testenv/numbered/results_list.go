@@ -216,7 +216,7 @@ func (l *resultList) showsOrder(r *results, topic *check.Topic) bool {
 		partition int
 		key       string
 	}
-	found := placedWhere(topic, func(_ *check.View, p check.Placed) bool { return len(p.Deliveries) > 0 })
+	found := topic.Select(func(_ *check.View, p check.Placed) bool { return len(p.Deliveries) > 0 })
 	slices.SortFunc(found, func(a, b check.Placed) int { return a.Deliveries[0].At - b.Deliveries[0].At })
 	positions := map[lane]int{}
 	for _, p := range found {

@@ -10,6 +10,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 )
 
@@ -68,9 +69,6 @@ type stream struct {
 	sorter *lineSorter
 }
 
-// conflictLimit is how long two different lines of a message may wait for its value, which would show that both belong to the log.
-const conflictLimit = 5 * time.Second
-
 func (o *outputs) read(_ context.Context, found func(stream int, line string)) error {
 	if err := o.followAll(); err != nil {
 		return err
@@ -113,7 +111,7 @@ func (o *outputs) isNewResult(sorter *lineSorter, text string) bool {
 	return counts
 }
 
-// errConflict returns an error while a message has two different lines. It is final after conflictLimit.
+// errConflict returns an error while a message has two different lines. It is final after [waits.Conflict].
 func (o *outputs) errConflict() error {
 	for _, sorter := range o.sorters {
 		err := sorter.errConflict()
@@ -122,7 +120,7 @@ func (o *outputs) errConflict() error {
 			continue
 		case o.conflictedAt.IsZero():
 			o.conflictedAt = time.Now()
-		case poll.Since(o.conflictedAt) > o.topic.scaled(conflictLimit):
+		case poll.Since(o.conflictedAt) > o.topic.scaled(waits.Conflict):
 			return poll.Stop(err)
 		}
 		return err

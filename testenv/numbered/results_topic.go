@@ -5,11 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/internal/broker/pulsar/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/aim"
-	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/store"
 )
@@ -46,26 +43,13 @@ func FromTopic(output *Topic) Results {
 
 // holdWrites returns the point in front of the topic, or nil if the links cannot read the clients' requests.
 func (t *Topic) holdWrites() (*aim.Point, error) {
-	rules := t.nodes.Frames()
-	if rules == nil {
+	if t.nodes.Frames() == nil {
 		return nil, nil
 	}
-	v := &aim.Point{Name: fmt.Sprintf("the topic %q", t.Name)}
-	switch broker := t.broker.(type) {
-	case *testenv.Kafka:
-		ctx, cancel := t.limited(check.UsualLimit)
-		defer cancel()
-		return v, hooks.OfKafka(broker).HoldWrites(ctx, t.Name, v)
-	case *testenv.Pulsar:
-		var partitions []string
-		for p := range t.backend.partitions {
-			partitions = append(partitions, t.backend.pulsar.Partition(p))
-		}
-		rules.AddGate(frames.Gate(partitions, v))
-	case *testenv.RocketMQ:
-		hooks.OfRocketMQ(broker).HoldWrites(t.Name, v)
-	}
-	return v, nil
+	ctx, cancel := t.limited(check.UsualLimit)
+	defer cancel()
+	p := &aim.Point{Name: fmt.Sprintf("the topic %q", t.Name)}
+	return p, t.backend.HoldWrites(ctx, p)
 }
 
 // followOutput calls found with each value of an output topic that tail has not read yet.
@@ -74,5 +58,5 @@ func (t *Topic) followOutput(ctx context.Context, tail *store.Tail, found func(p
 		return poll.Stop(errors.New("it has numbered messages of its own, which would count as results: " +
 			"call neither Feed, Append, Send, Next nor a check of that topic"))
 	}
-	return tail.Read(ctx, t.backend.store, t.backend.partitions, func(partition int, r store.Record) { found(partition, r.Value) })
+	return tail.Read(ctx, t.backend, t.traits.Partitions, func(partition int, r store.Record) { found(partition, r.Value) })
 }

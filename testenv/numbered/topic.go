@@ -4,15 +4,17 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/workload/backend"
+
 	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/goroutine"
-	"github.com/brokerfault/brokerfault/testenv/internal/support/order"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
@@ -117,7 +119,6 @@ type Topic struct {
 
 	aimer
 	commits
-	producer
 	unflushed
 	instances
 	deployments *deployments
@@ -160,22 +161,27 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 	}
 	t.form.Decode = t.decode
 	t.recognizePoison()
-	var err error
-	if t.backend, err = create(env, broker, spec, t.form, t.keyOf); err != nil {
+	stored := store.Spec{
+		Name: spec.Name, Group: spec.Group, Partitions: spec.Partitions, FIFO: spec.FIFO, Form: t.form, Headers: sortedHeaders(spec.Headers),
+	}
+	if spec.Keys > 0 {
+		stored.Keys = t.keyOf
+	}
+	isPlain := spec.Keys == 0 && spec.Headers == nil && spec.Poison == nil && !spec.ExactlyOnce
+	log, partitions, err := backend.Create(env, broker, stored, isPlain)
+	if err != nil {
 		owners.Reject("create the numbered topic: %v", err)
 	}
-	t.begin(healthy)
+	t.begin(broker, log, partitions, healthy)
 	owners.Test.Cleanup(numberings.add(t.history))
 	env.Note("the message #1 of %q has the number %s", t.Name, t.numberOf(1))
-	if k, is := any(broker).(*testenv.Kafka); is {
-		hooks.OnRemoval(k, t.Name, t.noteRemoval)
-	}
+	t.backend.OnRemoval(t.noteRemoval)
 	owners.Record.NoteTopic(t.Name, t.Group)
 	owners.Services.Add(t.deployments)
 	owners.Programs.AtExit(t.evictDead)
 	owners.Judge.BeforeEachFault(t.beforeFault)
 	owners.Judge.AtEnd(t.judgeAtEnd)
-	t.watchPoison(broker)
+	t.watchPoison()
 	t.DeadLetters = t.poison.deadLetterTopic
 	t.watchGroup()
 	return t
@@ -189,7 +195,7 @@ func newTopic(env *testenv.Env, broker hooks.PublicBroker, spec Spec) *Topic {
 	b.nodes = hooks.OfBroker(broker)
 	b.pace = new(pace)
 	b.capacity = maxMessages
-	b.tester = goroutine.ID()
+	b.tester = goroutine.Entry()
 	t := &Topic{Name: spec.Name, Group: spec.Group, base: b, stops: &stops{base: b}, shots: &shots{base: b}}
 	t.results = &results{base: b, stops: t.stops}
 	t.handler.Name = "Handled"
@@ -197,22 +203,32 @@ func newTopic(env *testenv.Env, broker hooks.PublicBroker, spec Spec) *Topic {
 	t.counted = map[history.ID]bool{}
 	t.pending = map[*service.Runner][]history.ID{}
 	t.isFlushed = map[*service.Runner]bool{}
-	t.deployments = &deployments{topic: t, consumers: map[*service.Runner]bool{}, producers: map[*service.Runner]bool{}}
+	t.deployments = &deployments{topic: t, consumers: map[*service.Runner]bool{}}
 	return t
 }
 
-// begin starts the history of a topic that has its backend. healthy is the number of a message that is not poison.
-func (t *Topic) begin(healthy string) {
+// begin starts the history of a topic that exists. healthy is the number of a message that is not poison.
+func (t *Topic) begin(broker any, log store.Log, partitions int, healthy string) {
 	spec := t.spec
 	t.history = history.New(history.Promises{
-		Repeats: spec.Repeats, Once: spec.ExactlyOnce, Keyed: spec.Keys > 0, Ledgers: t.backend.promises.Ledgers,
+		Repeats: spec.Repeats, Once: spec.ExactlyOnce, Keyed: spec.Keys > 0, Ledgers: log.Promises().Ledgers,
 		SharedOrder: true, AtLeastOnce: true, Base: t.numberBase,
 	})
+	t.open(broker, log, partitions)
 	t.began = time.Now()
-	t.pace.partitions = make([]progress, t.backend.partitions)
-	t.reference = newReferenceTopic(pacedStore{t.backend.store, t.base, &t.waiter.appends}, healthy)
+	t.pace.partitions = make([]progress, t.traits.Partitions)
+	t.reference = newReferenceTopic(pacedStore{t.backend, t.base, &t.appends}, healthy)
 	t.report = report.Reporter{T: t.owners.Test, Env: t.env, History: t.history, RecordName: report.NumberOf}
 	t.owners.Record.KeepHistory(t.history)
+}
+
+// open sets the backend for the topic's group.
+func (t *Topic) open(broker any, log store.Log, partitions int) {
+	t.backend = backend.Open(log, backend.Config{
+		Env: t.env, Broker: broker, Name: t.name, Group: t.groupName, Partitions: partitions, HasKeys: t.spec.Keys > 0, Form: t.form,
+		History: t.history,
+	})
+	t.traits = t.backend.Traits()
 }
 
 // Append makes the reference client append n messages to each partition now, up to 100,000. It ends the case if
@@ -255,7 +271,6 @@ func (t *Topic) Handled(value []byte) int {
 		return n
 	}
 	t.results.handlings.Add(1)
-	t.noteHandler()
 	if id := t.find(number); id != 0 && !t.deployments.admit(id) {
 		return int(id)
 	}
@@ -267,19 +282,10 @@ func (t *Topic) Handled(value []byte) int {
 // must be stored in order, whichever goroutines make the calls. If send only queues the message, use [Topic.Next], or set
 // [Spec.OnlyQueues] if the producer reports no result.
 func (t *Topic) Send(send func(value []byte) error) error {
-	call := t.producer.sends.begin()
-	caller := t.producer.callers.take(call.number)
-	defer t.producer.callers.release(caller)
-	value, done := t.issue(caller, call)
-	began := order.Next()
+	call, value, done := t.issue(true)
+	defer t.sends.noteReturn(call)
 	err := send(value)
 	done(err)
-	t.producer.sends.update(func(s *sends) {
-		s.activeAt = time.Now()
-		if err == nil {
-			s.sentAt = began
-		}
-	})
 	return err
 }
 
@@ -290,21 +296,26 @@ func (t *Topic) Send(send func(value []byte) error) error {
 // A call that only queues a message always succeeds, so [testenv.BusyClient.Survives] times only the producer's first
 // request. Let the call wait for done if the budget matters.
 func (t *Topic) Next() (value []byte, done func(error)) {
-	return t.issue(check.Queuing, t.producer.sends.begin())
+	_, value, done = t.issue(false)
+	return value, done
 }
 
-// issue returns the message of a call, and the function that records the result of sending it.
-func (t *Topic) issue(caller int, call sendCall) (value []byte, done func(error)) {
-	t.phase.used.Store(true)
-	if t.history.Len() >= t.limit.capacity {
-		return t.issueExcess(), func(err error) { t.producer.sends.finish(call, err) }
+// issue returns a new message, and the function that records the result of sending it. blocks says that the call is one of Send.
+func (t *Topic) issue(blocks bool) (call sendCall, value []byte, done func(error)) {
+	t.used.Store(true)
+	instance, starter := t.owners.Services.Caller()
+	entry := goroutine.Entry()
+	call = t.sends.begin(starter, starter == nil && (entry == t.tester || poll.RunsProbe(entry)), blocks)
+	if t.history.Len() >= t.capacity {
+		return call, t.issueExcess(entry), func(err error) { t.sends.finish(call, err) }
 	}
-	instance, starter := t.deployments.noteSend()
-	message := t.reference.IssueFrom(instance, caller, 1)
-	finish := t.producer.producers.begin(starter, caller != check.Queuing)
-	return t.form.Stored(t.numberOf(message.First)), func(err error) {
-		defer t.producer.sends.finish(call, err)
-		finish(err)
+	number := 0
+	if instance != nil {
+		number = instance.Number
+	}
+	message := t.reference.IssueFrom(number, call.caller, 1)
+	return call, t.form.Stored(t.numberOf(message.First)), func(err error) {
+		defer t.sends.finish(call, err)
 		if err != nil {
 			t.history.Append(history.Event{Kind: history.Failed, Span: message, Text: err.Error()})
 			return
@@ -317,7 +328,7 @@ func (t *Topic) issue(caller int, call sendCall) (value []byte, done func(error)
 // service that forwards messages, see [FromTopic].
 func (t *Topic) Read(ctx context.Context) ([][]string, error) {
 	return store.ReadEach(ctx, t.reference.Partitions(), func(ctx context.Context, p int) ([]string, error) {
-		records, err := store.Read(ctx, t.backend.store, p, "")
+		records, err := store.Read(ctx, t.backend, p, "")
 		if err != nil {
 			return nil, evidence.OfHarness(fmt.Errorf("read partition %d of %q: %w", p, t.Name, err))
 		}
@@ -329,3 +340,14 @@ func (t *Topic) Read(ctx context.Context) ([][]string, error) {
 // for a partition without a committed position. On Pulsar it is the ledger ID times a million plus the entry ID. For
 // RocketMQ's gRPC consumers it advances on delivery, not on acknowledgement.
 func (t *Topic) Committed(ctx context.Context) ([]int64, error) { return t.committed(ctx) }
+
+// sortedHeaders returns a function that lists the headers of [Spec.Headers] in the order of their names.
+func sortedHeaders(headers func(number string) map[string]string) func(number string) [][2]string {
+	if headers == nil {
+		return nil
+	}
+	return func(number string) [][2]string {
+		all := headers(number)
+		return seq.Map(slices.Sorted(maps.Keys(all)), func(name string) [2]string { return [2]string{name, all[name]} })
+	}
+}

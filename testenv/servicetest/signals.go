@@ -9,6 +9,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/deployed"
@@ -102,7 +103,7 @@ func killService(r *run) {
 		if _, groups := k.requested(); len(groups) == 0 {
 			r.env.Note("the service uses no group, so no kill can follow a commit")
 		} else if k.commits() == 0 {
-			r.env.Note("the service has not committed for %v, so no kill can follow a commit", service.RarestCommit)
+			r.env.Note("the service has not committed for %v, so no kill can follow a commit", waits.RarestCommit)
 		}
 	}
 	r.killAtWork()

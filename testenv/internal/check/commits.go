@@ -12,11 +12,15 @@ import (
 
 // The rules in this file are about a group's commits and acknowledgements, and about the records that it handles again.
 
-// IsOwed reports whether a record is handled and not committed. An attempt to acknowledge it is enough, because a fault
-// may drop a correct client's acknowledgement.
-func (v *View) IsOwed(p Placed) bool {
-	return len(p.Deliveries) > 0 && !p.AckSent && !p.Below(v.Committed())
-}
+// IsCommitted reports whether the group's position covers a record, or the client has acknowledged it. An attempt is enough,
+// because a fault may drop a correct client's acknowledgement.
+func (v *View) IsCommitted(p Placed) bool { return p.AckSent || p.Below(v.Committed()) }
+
+// IsOwed reports whether a record is handled and not committed.
+func (v *View) IsOwed(p Placed) bool { return len(p.Deliveries) > 0 && !v.IsCommitted(p) }
+
+// IsUnfinished reports whether a record is committed and not handled.
+func (v *View) IsUnfinished(p Placed) bool { return p.NeedsHandling() && v.IsCommitted(p) }
 
 func owed(v *View) []Violation { return v.Where(v.IsOwed) }
 

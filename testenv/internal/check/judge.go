@@ -82,6 +82,9 @@ func (t *Topic) Glance(c Check) Result {
 	})
 }
 
+// Holds reports whether a check's rule has no violation in the history so far.
+func (t *Topic) Holds(c Check) bool { return len(t.Glance(c).Violations) == 0 }
+
 func (v *View) evaluate(c Check) Result {
 	return Result{Check: c, Violations: c.Rule(v), Read: v.Read.Seq, AsOf: v.Now()}
 }

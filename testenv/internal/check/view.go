@@ -181,3 +181,15 @@ func (v *View) inversions(relation string, rankOf func(Placed) rank) (found []Vi
 	}
 	return found
 }
+
+// Select returns the deliverable records that meet a condition.
+func (t *Topic) Select(meets func(*View, Placed) bool) []Placed {
+	return t.Query(func(v *View) (found []Placed) {
+		for p := range v.Deliverable() {
+			if meets(v, p) {
+				found = append(found, p)
+			}
+		}
+		return found
+	})
+}

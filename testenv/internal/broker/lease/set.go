@@ -99,6 +99,9 @@ func (s *Set) DependencyAt(address string) string {
 	return ""
 }
 
+// Scaled applies BROKERFAULT_SCALE to a duration.
+func (s *Set) Scaled(d time.Duration) time.Duration { return s.o.Settings.Scaled(d) }
+
 // Runtime returns the name of the runtime, or "" if no cluster was started.
 func (s *Set) Runtime() string { return s.runtime }
 

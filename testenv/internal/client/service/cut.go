@@ -58,6 +58,6 @@ func interrupt(ctx context.Context, store *aim.Point, topics []Topic) *aim.Shot 
 		shot.End()
 	}
 	shot := store.Fire(aim.Aim{Action: stores.LoseRequest})
-	holdsWithin(ctx, trafficSpan, shot.HasHit)
+	holdsWithin(ctx, timingOf(ctx).Traffic, shot.HasHit)
 	return shot
 }

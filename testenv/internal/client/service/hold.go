@@ -8,13 +8,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/aim"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/stores"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 )
-
-// otherTopicsLimit is how long a hold waits for further topics once one is held. A consumer may handle them one after another.
-const otherTopicsLimit = 2 * time.Second
 
 // ErrNoOutput is the error of a fault that has found nothing to hold. The service is then still running.
 var ErrNoOutput = errors.New("the consumer has no output that can be held, so it cannot be stopped with messages in hand: " +
@@ -95,9 +93,8 @@ func (h *Hold) Open() { h.end((*aim.Shot).End) }
 // drop discards the requests of a program that has been killed. A link sees the end of its connections, so the requests that
 // remain there are those of other instances, and may pass.
 func (h *Hold) drop() {
-	const closeLimit = 500 * time.Millisecond
 	if h.HasOthers {
-		time.Sleep(closeLimit)
+		time.Sleep(h.Instance.Runner.scaled(waits.Disconnect))
 	}
 	h.end(func(s *aim.Shot) {
 		if h.HasOthers && slices.Contains(h.Stores, s.Point) {
@@ -121,7 +118,8 @@ func (h *Hold) end(end func(*aim.Shot)) {
 // holdWork returns once the instance has had an unfinished message in hand for a time, and still cannot finish it.
 //
 // The outputs in front of a store come first. Behind a store, a call of Handled may only report what is stored already.
-func (s *Set) holdWork(ctx context.Context, i *Instance, d time.Duration) (*Hold, error) {
+func (r *Runner) holdWork(ctx context.Context, i *Instance, d time.Duration) (*Hold, error) {
+	s := r.set
 	hasOthers := slices.ContainsFunc(s.Running(), func(other *Instance) bool { return other.Runner != i.Runner })
 	topics := seq.Filter(s.Topics(), func(t Topic) bool { return t.Supplies(i) })
 	moment, _ := ctx.Value(momentKey{}).(Moment)
@@ -148,6 +146,7 @@ func (s *Set) holdWork(ctx context.Context, i *Instance, d time.Duration) (*Hold
 		}
 	}
 	if hasOthers && !handlers.IsEmpty() { // Its call of Handled would have been held, so the instance is a standby.
+		r.record.Timeline().Add("service", "the instance holds no message, because other members of its group have handled them all")
 		return &Hold{Instance: i, topics: topics}, nil
 	}
 	return nil, ErrNoOutput
@@ -167,7 +166,7 @@ func (h *Hold) fill(ctx context.Context) (isHeld bool, err error) {
 			defer mu.Unlock()
 			err = cmp.Or(err, failure)
 			if holds && giveUp == nil {
-				giveUp = time.AfterFunc(otherTopicsLimit, cancel)
+				giveUp = time.AfterFunc(h.Instance.Runner.scaled(waits.OtherTopics), cancel)
 			}
 		})
 	}

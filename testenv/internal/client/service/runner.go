@@ -8,8 +8,10 @@ import (
 	"fmt"
 	"runtime/debug"
 	"sync/atomic"
+	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/lease"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/scope"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/judge"
@@ -53,6 +55,8 @@ func (s *Set) Start(life *scope.Scope, leases *lease.Set, rec *record.Record, j 
 
 // Current returns the latest instance.
 func (r *Runner) Current() *Instance { return r.current.Load() }
+
+func (r *Runner) scaled(w waits.Wait) time.Duration { return r.leases.Scaled(time.Duration(w)) }
 
 // start returns once the goroutine of a new instance runs.
 func (r *Runner) start() {

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/aim"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/stores"
@@ -17,19 +18,12 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
 
-const (
-	// AimLimit bounds the steps of a fault that is aimed at messages. Each of their waits has a limit of its own.
-	AimLimit = 30 * time.Minute
-	// AimInterval is the time between two looks at a shot.
-	AimInterval = 20 * time.Millisecond
-	// trafficSpan is how long a fault watches or awaits the traffic of a store if it has no message to aim at.
-	trafficSpan = time.Second
-)
-
 // Timing has the durations that a case has given a fault.
 type Timing struct {
 	// For is how long each strike lasts at least, and Within how long a series waits for a request if it has no message to aim at.
 	For, Within time.Duration
+	// Traffic is [waits.Traffic], scaled.
+	Traffic time.Duration
 }
 
 type timingKey struct{}
@@ -102,7 +96,7 @@ func (s *Series) run(ctx context.Context) error {
 	}
 	survey := aim.Watch([]*aim.Point{s.Store})
 	if holdsWithin(ctx, timingOf(ctx).Within, survey.HasSeen) {
-		poll.Sleep(ctx, trafficSpan)
+		poll.Sleep(ctx, timingOf(ctx).Traffic)
 	}
 	return s.giveUp(ctx, s.strikeAll(ctx, survey.End(), s.strikeTraffic))
 }
@@ -160,7 +154,7 @@ func (s *Series) strikeTraffic(ctx context.Context, next aim.Strike) (*aim.Shot,
 			return fmt.Errorf("the service has sent no such request for %v: keep it at work, and shorten its pauses",
 				timingOf(ctx).Within)
 		}
-		poll.Sleep(ctx, next.For+trafficSpan)
+		poll.Sleep(ctx, next.For+timingOf(ctx).Traffic)
 		return context.Cause(ctx)
 	}
 }
@@ -201,7 +195,7 @@ func Outcome(shot *aim.Shot, hit aim.Sighting) string {
 // holdsWithin reports whether a condition holds before a limit has passed or ctx has ended.
 func holdsWithin(ctx context.Context, limit time.Duration, holds func() bool) bool {
 	for deadline := poll.In(limit); !holds(); {
-		if deadline.HasPassed() || !poll.Sleep(ctx, AimInterval) {
+		if deadline.HasPassed() || !poll.Sleep(ctx, waits.AtShot) {
 			return false
 		}
 	}

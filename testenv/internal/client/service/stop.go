@@ -8,21 +8,11 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/judge"
-)
-
-const (
-	// holdAfterCancel lets a function return that does not wait for its work. It is shorter than any usual grace period.
-	holdAfterCancel = 500 * time.Millisecond
-	// UsualHold precedes a kill. It outlasts the five seconds at which the clients of Kafka and RocketMQ commit by default.
-	UsualHold = 6 * time.Second
-	// RarestCommit is the longest interval of commits that a kill outlasts.
-	RarestCommit = time.Minute
-	// LongestHold is for a consumer that is seen to commit that rarely.
-	LongestHold = RarestCommit + 5*time.Second
 )
 
 // Stop is the moment at which a fault ends an instance: its kill, or the return from a graceful stop. The instance's
@@ -90,15 +80,6 @@ func (r *Runner) restartAfter(stop func(context.Context, *Instance) error) fault
 	}
 }
 
-// holdWork is [Set.holdWork] with a line in the timeline for a standby.
-func (r *Runner) holdWork(ctx context.Context, i *Instance, d time.Duration) (*Hold, error) {
-	h, err := r.set.holdWork(ctx, i, d)
-	if err == nil && len(h.topics) > 0 && h.IsEmpty() {
-		r.record.Timeline().Add("service", "the instance holds no message, because other members of its group have handled them all")
-	}
-	return h, err
-}
-
 // Occupy keeps the running instance from finishing a message, until release is called. It does nothing if it cannot.
 func (r *Runner) Occupy(ctx context.Context) (release func()) {
 	h, err := r.holdWork(ctx, r.current.Load(), 0)
@@ -130,7 +111,7 @@ func (r *Runner) terminate(ctx context.Context, i *Instance) error {
 	i.cancel()
 	select {
 	case <-i.done:
-	case <-time.After(holdAfterCancel):
+	case <-time.After(r.scaled(waits.Cancel)):
 	}
 	if isRecording.TryLock() { // Otherwise the instance has returned, and releases the outputs itself.
 		r.release(h)
@@ -169,14 +150,13 @@ func (r *Runner) kill(ctx context.Context, i *Instance) error {
 
 // timeToCommit returns how long an instance has to be held, so that a timer of its client commits meanwhile.
 func (r *Runner) timeToCommit(ctx context.Context, i *Instance) time.Duration {
-	const margin = time.Second
-	d := UsualHold
+	d := r.scaled(waits.UsualHold)
 	for _, t := range r.set.Topics() {
 		if t.Supplies(i) {
-			d = max(d, t.CommitsWithin(ctx)+margin)
+			d = max(d, t.CommitsWithin(ctx)+r.scaled(waits.Commit))
 		}
 	}
-	return min(d, LongestHold)
+	return min(d, r.scaled(waits.LongestHold))
 }
 
 // requestHolder returns a function that holds the clients' requests to the brokers, if a producer waits for their responses.

@@ -21,7 +21,7 @@ type Topic interface {
 	// HoldWork gives the consumer messages, and reports whether one of them has been held for [Hold.For], and still is.
 	HoldWork(context.Context, *Hold) (bool, error)
 	// CommitsWithin returns the longest time between two commits, after it has waited to see one such interval. It returns zero
-	// if the consumer does not commit within [RarestCommit].
+	// if the consumer does not commit within [waits.RarestCommit].
 	CommitsWithin(context.Context) time.Duration
 	// StepsAt returns the requests with which the consumer stores a message at a point. There are none if it cannot get one now.
 	StepsAt(context.Context, *aim.Point) ([]aim.Step, error)

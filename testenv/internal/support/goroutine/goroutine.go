@@ -1,10 +1,9 @@
-// Package goroutine identifies goroutines, and records those whose results a test sees.
+// Package goroutine tells the callers of a function apart.
 package goroutine
 
 import (
 	"runtime"
 	"strings"
-	"sync"
 )
 
 // ID returns the number of the calling goroutine. Only the first line of its stack trace has it: "goroutine 7 [running]:".
@@ -13,18 +12,18 @@ func ID() string {
 	return strings.Fields(string(start[:runtime.Stack(start[:], false)]))[1]
 }
 
-var foreground sync.Map
-
-// Foreground records that a test sees the results of the calling goroutine, until end is called. Unlike a profiler label, that
-// does not pass on to the goroutines that it starts.
-func Foreground() (end func()) {
-	id := ID()
-	foreground.Store(id, true)
-	return func() { foreground.Delete(id) }
-}
-
-// IsInForeground reports whether [Foreground] applies to the calling goroutine.
-func IsInForeground() bool {
-	_, is := foreground.Load(ID())
-	return is
+// Entry returns the name of the function with which the calling goroutine has begun, such as "testing.tRunner".
+func Entry() string {
+	var last [2]uintptr // The outermost frame is runtime.goexit.
+	var page [64]uintptr
+	for skip := 0; ; skip += len(page) {
+		n := runtime.Callers(skip, page[:])
+		for _, pc := range page[max(0, n-len(last)):n] {
+			last = [2]uintptr{last[1], pc}
+		}
+		if n < len(page) {
+			frame, _ := runtime.CallersFrames(last[:]).Next()
+			return frame.Function
+		}
+	}
 }

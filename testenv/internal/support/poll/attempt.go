@@ -4,10 +4,11 @@ import (
 	"context"
 	"errors"
 	"os"
+	"reflect"
+	"runtime"
 	"runtime/debug"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/support/goroutine"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/panicking"
 )
 
@@ -99,8 +100,13 @@ func (w *wait) lateness(out outcome) time.Duration {
 	return Between(w.deadline.From, out.end) - w.deadline.Budget
 }
 
+// probeEntry is the name of [run].
+var probeEntry = runtime.FuncForPC(reflect.ValueOf(run).Pointer()).Name()
+
+// RunsProbe reports whether a goroutine that has begun with a function runs the probe of a wait.
+func RunsProbe(entry string) bool { return entry == probeEntry }
+
 func run(ctx context.Context, p Probe, done chan<- outcome) {
-	defer goroutine.Foreground()()
 	returned := false
 	var err error
 	defer func() {

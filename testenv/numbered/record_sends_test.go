@@ -1,8 +1,6 @@
 package numbered
 
 import (
-	"context"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -10,9 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
-	"github.com/brokerfault/brokerfault/testenv/internal/support/goroutine"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/order"
-	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 )
 
 func TestProducerHasToResumeWholly(t *testing.T) {
@@ -29,7 +25,7 @@ func TestProducerHasToResumeWholly(t *testing.T) {
 		"a part of it fails":  {sends{queued: 9, results: 9, lastAcknowledged: 9, success: at(20), failure: at(19)}, true},
 		"a part always fails": {sends{queued: 9, lastAcknowledged: 9, success: at(20), failure: at(19), earlyFailures: 1}, false},
 	} {
-		assert.Equal(t, tt.stalls, tt.stall(10, at(20).at, 5) != nil, name)
+		assert.Equal(t, tt.stalls, tt.stall(10, at(18).at, 5) != nil, name)
 	}
 }
 
@@ -45,7 +41,7 @@ func TestSendsOfOneInstantKeepTheirOrder(t *testing.T) {
 			for _, step := range script {
 				switch step {
 				case '(':
-					open = append(open, log.begin())
+					open = append(open, log.begin(nil, false, false))
 				case '|':
 					faults.StartRecovery(nil, "fault")
 				default:
@@ -59,26 +55,23 @@ func TestSendsOfOneInstantKeepTheirOrder(t *testing.T) {
 }
 
 func TestOnlyALoopThatIsAtWorkInTheBackgroundIsSteady(t *testing.T) {
-	isSteady := func(pause, beforeFault time.Duration) bool {
-		var log sendLog
-		for range loopSends {
-			time.Sleep(pause)
-			log.finish(log.begin(), nil)
-		}
-		time.Sleep(beforeFault)
-		log.noteFault(false, false)
-		return log.read().wasSteady
-	}
-	defer goroutine.Foreground()()
-	assert.False(t, isSteady(50*time.Millisecond, 0), "the test's goroutine")
-	synctest.Test(t, func(t *testing.T) {
-		_, _ = poll.Until(t.Context(), poll.Options{Budget: time.Minute}, func(context.Context) error {
-			assert.False(t, isSteady(time.Second, 0), "a probe")
-			return nil
+	for name, tt := range map[string]struct {
+		isOfCase, isSteady bool
+		pause, beforeFault time.Duration
+	}{
+		"the test function":         {isOfCase: true, pause: time.Second},
+		"a loop in its usual pause": {isSteady: true, pause: time.Second, beforeFault: time.Second},
+		"a batch that has ended":    {pause: time.Millisecond, beforeFault: time.Second},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var log sendLog
+			for range loopSends {
+				time.Sleep(tt.pause)
+				log.finish(log.begin(nil, tt.isOfCase, false), nil)
+			}
+			time.Sleep(tt.beforeFault)
+			log.noteFault(false)
+			assert.Equal(t, tt.isSteady, log.read().wasSteady, name)
 		})
-		var loops sync.WaitGroup
-		loops.Go(func() { assert.True(t, isSteady(time.Second, time.Second), "a loop in its usual pause") })
-		loops.Go(func() { assert.False(t, isSteady(time.Millisecond, time.Second), "a batch that has ended") })
-		loops.Wait()
-	})
+	}
 }

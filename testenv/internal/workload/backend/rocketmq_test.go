@@ -1,4 +1,4 @@
-package numbered
+package backend
 
 import (
 	"testing"
@@ -9,7 +9,7 @@ import (
 )
 
 func TestMoveBelongsToTheMasterThatItNamesOrReaches(t *testing.T) {
-	twoMasters := backend{kind: onRocketMQ, queues: 2, partitions: 4}
+	twoMasters := rocketMQTopic{queues: 2, Partitions: 4}
 	const unknown = -1
 	for move, want := range map[tally.Move]int{
 		{Broker: "broker-b", Partition: 1}:     3,
