@@ -28,7 +28,8 @@ const queueAdvice = "return each error from the function given to Send; " +
 // acknowledged within 45 seconds. In the same time, a message of Next must be stored or get a result if later ones do.
 //
 // On a compacted Kafka topic, a message may be missing if only later messages with its key or a tombstone remain, and
-// the topic lacks an offset for it. The result counts such messages.
+// the topic lacks an offset for it. Nor is a message required that [testenv.Kafka.ExpireRecords], [testenv.Kafka.ElectUnclean] or
+// [testenv.Kafka.DeleteTopic] may have removed. The result counts the messages that compaction or the last two explain.
 func (t *Topic) RequireStored() {
 	t.report.T.Helper()
 	t.rejectExcess()
@@ -103,6 +104,7 @@ func (t *Topic) awaitStored(topic *check.Topic, missing func(*check.Topic) []che
 		isFirstLook = false
 		if len(missing(topic)) > 0 {
 			t.markCompacted()
+			t.markDiscarded(topic, missing(topic))
 		}
 		return len(missing(topic)) == 0
 	}})
@@ -110,6 +112,20 @@ func (t *Topic) awaitStored(topic *check.Topic, missing func(*check.Topic) []che
 		return first
 	}
 	return check.Record(t.history, first.Read.AsOf, topic.Read.Partitions)
+}
+
+// markDiscarded records the missing messages that a fault may have removed on purpose. It records none if the producer has reported
+// more messages as sent than the broker has confirmed, because the fault would then hide that loss.
+func (t *Topic) markDiscarded(topic *check.Topic, missing []check.Violation) {
+	t.report.T.Helper()
+	removed := seq.Filter(idsOf(missing), t.isDiscarded)
+	if len(removed) == 0 || t.signsOfLostSends(countAcknowledged(topic), len(removed)).ClientAct != "" {
+		return
+	}
+	for _, id := range removed {
+		t.history.Append(history.Event{Kind: history.Discarded, Span: history.One(id)})
+	}
+	t.countExcused(check.TopicNoLoss, byDiscard, removed)
 }
 
 // judgeLoss checks that the acknowledged messages are stored.

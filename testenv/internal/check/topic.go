@@ -80,7 +80,9 @@ var (
 func transactional(v *View) bool { return v.Transactional }
 
 func lost(v *View) []Violation {
-	return v.WhereSent(func(id history.ID) bool { return v.IsDue(id) && v.Copies(id) == 0 && !v.Record(id).Compacted })
+	return v.WhereSent(func(id history.ID) bool {
+		return v.IsDue(id) && v.Copies(id) == 0 && !v.Record(id).Compacted && !v.Record(id).Discarded
+	})
 }
 
 func unflushed(v *View) []Violation {

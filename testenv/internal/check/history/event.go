@@ -154,7 +154,8 @@ const (
 	Truncated
 	// Compacted says that compaction may have removed Span, so a read need not have it.
 	Compacted
-	// Discarded says that the broker has skipped Span and delivered later records, although no handler rejected it.
+	// Discarded says that the broker has skipped Span and delivered later records, although no handler rejected it, or that a
+	// fault has made the broker remove Span.
 	Discarded
 	// Excused says that the check Name has already judged Span, so later checks count its records as handled.
 	Excused

@@ -97,7 +97,7 @@ type Marks struct {
 	Rejected bool
 	// Excused says that Handled was set by an [Excused] event, and not by a handler.
 	Excused bool
-	// Discarded says that the broker has skipped the record.
+	// Discarded says that the broker has skipped the record, or has removed it on purpose.
 	Discarded bool
 	// Compacted says that compaction may have removed the record.
 	Compacted bool
