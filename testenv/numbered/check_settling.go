@@ -10,6 +10,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/backend"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
@@ -120,15 +121,31 @@ func (w *groupWatch) requireCalm() {
 	})
 }
 
-// hasShortSessions reports whether the consumer joins again on purpose: the case says so, or it did so before the first
+// hasShortSessions reports whether the consumer joins again on purpose: the case says so, or it kept doing so until the first
 // fault without making other members rebalance.
 func (t *Topic) hasShortSessions(g backend.Group, size int) bool {
-	early := g.Joins
+	until := time.Now()
 	if faults := t.owners.Faults.All(); len(faults) > 0 {
-		early = early.Until(faults[0].Began)
+		until = faults[0].Began
 	}
+	early := g.Joins.Until(until)
 	disturbsOthers := t.traits.Rebalances && size > 1
-	return t.spec.ShortSessions || early.Count() > int64(size) && !disturbsOthers
+	return t.spec.ShortSessions || early.Count() > int64(size) && !disturbsOthers && t.isInUsualSession(early, until)
+}
+
+// isInUsualSession reports whether the session of the latest join was, at a time, at most twice as long as an earlier one. A
+// session may end after a time, or after a number of messages.
+func (t *Topic) isInUsualSession(joins tally.Series, at time.Time) bool {
+	if joins.ContinuesAt(at, 0) {
+		return true
+	}
+	handled := make([]int, len(joins)+1) // The index is the number of joins that precede the message.
+	for e := range t.history.EventsOf(history.Handled) {
+		if when := t.began.Add(e.At); when.Before(at) {
+			handled[len(joins.Until(when))]++
+		}
+	}
+	return handled[len(joins)] <= 2*slices.Max(handled[:len(joins)])
 }
 
 func (t *Topic) failForJoins(joins int64, since time.Time) {

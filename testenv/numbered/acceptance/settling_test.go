@@ -186,19 +186,26 @@ func TestMembersThatKeepLeavingAndJoiningFail(t *testing.T) {
 
 func TestSingleMemberMayKeepJoiningOnlyOnPurpose(t *testing.T) {
 	t.Parallel()
+	keepsJoining := expectation{"consumer/settles", testenv.Violation, "keep leaving and joining"}
 	for protocol, options := range protocols {
 		for name, tt := range map[string]struct {
 			expectation
-			isHabit, isDeclared bool
+			isHabit, isDeclared, startsTwice bool
 		}{
-			"since the fault": {expectation: expectation{"consumer/settles", testenv.Violation, "keep leaving and joining"}},
-			"from its start":  {isHabit: true},
-			"as declared":     {isDeclared: true},
+			"since the fault":      {expectation: keepsJoining},
+			"after a second start": {expectation: keepsJoining, startsTwice: true},
+			"from its start":       {isHabit: true},
+			"as declared":          {isDeclared: true},
 		} {
 			spec := numbered.Spec{ShortSessions: tt.isDeclared, WatchFor: 10 * time.Second}
 			tt.runOnTopic(t, protocol+", "+name, spec, func(c compactedCase) {
 				var isAfterFault atomic.Bool
 				reconnects := func() bool { return tt.isHabit || isAfterFault.Load() }
+				if tt.startsTwice {
+					ctx, cancel := context.WithTimeout(c.env.Context(), time.Second)
+					defer cancel()
+					assert.NoError(c.t, replica{options: options}.session(ctx, c))
+				}
 				replica{options: options, endsSession: every(4*time.Second, reconnects)}.start(c)
 				c.orders.Feed()
 				poll.Sleep(c.env.Context(), 9*time.Second)

@@ -76,7 +76,7 @@ func (r Reading) Progress(w Window, budget time.Duration) (worst Progress, broke
 			continue
 		}
 		recent := e.Since(w.Ended)
-		keepsFailing := recent.continuesAt(w.Now, Pause)
+		keepsFailing := recent.ContinuesAt(w.Now, Pause)
 		failsUntil := w.Now
 		if r.named(e.Kind.Name).isHeldAfter(e) {
 			failsUntil = e.Latest().At

@@ -62,9 +62,9 @@ func (s Series) Since(t time.Time) (later Series) {
 	return later
 }
 
-// continuesAt reports whether the events still recur at now: the latest is no older than slack plus twice the longest
+// ContinuesAt reports whether the events still recur at now: the latest is no older than slack plus twice the longest
 // pause, which a back-off may double.
-func (s Series) continuesAt(now time.Time, slack time.Duration) bool {
+func (s Series) ContinuesAt(now time.Time, slack time.Duration) bool {
 	var pause time.Duration
 	for i := 1; i < len(s); i++ {
 		pause = max(pause, poll.Between(s[i-1].At, s[i].At))

@@ -16,18 +16,18 @@ func (r Reading) stillOccurs(e Errors, w Window) bool {
 	entry := r.named(e.Kind.Name)
 	switch {
 	case entry.Succeeded.After(e.Latest().At):
-		return len(recent) >= manyErrors && recent.continuesAt(w.Now, time.Second)
+		return len(recent) >= manyErrors && recent.ContinuesAt(w.Now, time.Second)
 	case entry.isHeldAfter(e) && poll.Between(entry.Asked, w.Now) > settleFor:
 		return false
 	}
-	return len(recent) > 1 && recent.continuesAt(w.Now, Pause)
+	return len(recent) > 1 && recent.ContinuesAt(w.Now, Pause)
 }
 
 // isRoutine reports whether the client repeatedly got these errors while it was healthy, as for a topic that does not
 // exist.
 func (e Errors) isRoutine(w Window) bool {
 	before := e.Until(w.Began)
-	return len(before) > 2 && before.continuesAt(w.Began, 0)
+	return len(before) > 2 && before.ContinuesAt(w.Began, 0)
 }
 
 // lasting returns the errors that began with a fault, and still occur.
