@@ -26,9 +26,10 @@ const (
 	slowBacklog = 4
 )
 
-// aiming chooses the messages at which the faults of services and stores are aimed, and follows them. It is safe for concurrent
-// use, and cannot end the case.
-type aiming struct {
+// aimer is the fourth layer of a topic. It chooses the messages at which the faults of services and stores are aimed, and follows
+// them. Its methods are safe for concurrent use, and cannot end the case.
+type aimer struct {
+	explainer
 	// handler holds the calls of Handled.
 	handler aim.Point
 	// isBlind says that the results cannot show when a message is handled.
@@ -270,10 +271,4 @@ func (a *aimer) hasOvertaken(id history.ID, after time.Time) bool {
 	at, _ := a.pace.placeOf(id)
 	later := a.pace.newestHandled(at.partition)
 	return later > id && a.sentAt(later).After(after)
-}
-
-// aimer aims the faults of services and stores at messages.
-type aimer struct {
-	explainer
-	aiming
 }

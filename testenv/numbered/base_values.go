@@ -9,10 +9,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 )
 
-// Key returns the key that a producer under test must send with a message. value is the message's value, or its number
-// as text. The result is empty if Spec.Keys is zero, or if the value was never sent.
-func (t *Topic) Key(value []byte) string { return t.keyOf(t.form.Value(value)) }
-
 func (b *base) keyOf(number string) string {
 	return b.keyOfID(cmp.Or(b.find(number), history.ID(b.findExcess(number))))
 }
@@ -63,4 +59,26 @@ func (b *base) decodingAdvice() string {
 		return "set Spec.Decode to a function that returns the number in such a value"
 	}
 	return "correct Spec.Decode, which has to return the message's number"
+}
+
+// numberIn returns the number of the message that a result stands for. For any other value, it returns what Spec.Decode makes
+// of it. Unlike [base.decode], it does not depend on which messages were sent so far.
+func (b *base) numberIn(value string) string {
+	plain := plainNumber(value)
+	if plain == "" {
+		number := b.form.Value([]byte(value))
+		if unpadded := strings.TrimRight(value, " "); unpadded != value && !isNumber(number) {
+			return b.form.Value([]byte(unpadded))
+		}
+		return number
+	}
+	if b.spec.Decode == nil {
+		return plain
+	}
+	for _, encoded := range []string{value, plain} { // The case's format may consist of digits too.
+		if number, err := b.callDecode([]byte(encoded)); err == nil && isNumber(number) && string(b.form.Stored(number)) == encoded {
+			return number
+		}
+	}
+	return plain
 }

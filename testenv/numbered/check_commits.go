@@ -26,7 +26,7 @@ type debt struct {
 	err    error
 }
 
-// commits waits for the group's commits, and checks them.
+// commits is what the check of commits keeps between its calls.
 type commits struct {
 	// handledAtStop has the messages that were handled when the latest redeployment began, with [Spec.CommitsAtClose].
 	handledAtStop *check.Topic

@@ -35,7 +35,7 @@ func (t *Topic) noteConfirmed(next lifecycle.Fault) {
 	}
 }
 
-// signsOfRewind adds to [blame.signsOfRepeat] that a broker under test has delivered an acknowledged message again.
+// signsOfRewind adds to [explainer.signsOfRepeat] that a broker under test has delivered an acknowledged message again.
 func (t *Topic) signsOfRewind(topic *check.Topic, id history.ID) verdict.Signs {
 	s := t.signsOfRepeat(topic, id)
 	if !t.owners.Case.Client.IsNone || !t.owners.Leases.Tally().Read().Rewound.IsZero() {

@@ -14,7 +14,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 )
 
-// unflushed finds the messages that an instance has reported as sent, and that were stored only after its stop, by the
+// unflushed has the messages that an instance has reported as sent, and that may be stored only after its stop, by the
 // goroutines which it has left behind. A real process would have lost them. It is safe for concurrent use.
 type unflushed struct {
 	// canReceive says that no active fault keeps the clients from the broker.

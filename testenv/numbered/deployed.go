@@ -49,7 +49,7 @@ func openDeployed(env *testenv.Env, broker *testenv.Broker, input deployed.Spec)
 	t.wireNumber = input.NameOf
 	t.pace.minInterval = waits.DeployedFeed
 	t.phase.consumerIsDue = true // No rewind is checked, so a fault need not wait for a reading of the commits.
-	t.aiming.isBlind = input.Omits || !backend.IsOnBroker(t.backend)
+	t.isBlind = input.Omits || !backend.IsOnBroker(t.backend)
 	d := &deployedTopic{Topic: t, input: input}
 	t.owners.Services.Add(deployedStops{t.deployments, d})
 	t.owners.Judge.BeforeEachFault(func(next lifecycle.Fault) func() { return func() { t.noteStateBefore(next) } })

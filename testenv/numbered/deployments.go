@@ -9,9 +9,14 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/aim"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
 
 // deployments is the [service.Topic] of a topic.
@@ -81,7 +86,7 @@ func (d *deployments) Handlers(i *service.Instance) []*aim.Point {
 		return nil
 	}
 	d.target.Store(i.Runner)
-	return []*aim.Point{&d.topic.aiming.handler}
+	return []*aim.Point{&d.topic.handler}
 }
 
 // HoldWork implements [service.Topic].
@@ -134,9 +139,73 @@ func (d *deployments) admit(id history.ID) bool {
 	d.topic.stops.noteReport()
 	if caller == nil || caller == d.target.Load() {
 		// Whether a message is dropped depends on its commit, and not on the hold.
-		if handler := &d.topic.aiming.handler; handler.IsAiming() {
+		if handler := &d.topic.handler; handler.IsAiming() {
 			handler.Call([]byte(d.topic.wireNumber(id)), nil)
 		}
 	}
 	return !d.topic.stops.dropsReport(id, caller)
+}
+
+// noteUnfinished records the messages that the group has committed at a stop, and that are not handled.
+func (t *Topic) noteUnfinished(at service.Stop) {
+	if !t.deployments.mayConsume(at.Runner) {
+		return
+	}
+	t.updatePosition()
+	topic, err := t.readWithoutAppending(waits.BestEffort)
+	if err != nil {
+		t.owners.Record.Timeline().Add("note", "%q could not be read when the instance had stopped: %v", t.Name, err)
+		return
+	}
+	committed := t.findUnfinished(topic)
+	find := func() []check.Placed {
+		t.pollDeadLetters()
+		return seq.Filter(committed, func(p check.Placed) bool { return !t.history.IsHandled(p.ID) })
+	}
+	usual := poll.In(t.usualLag() + t.scaled(waits.Idle))
+	isHeld := func(p check.Placed) bool { return t.shots.isHeld(p.ID) }
+	isComplete := func() bool {
+		unfinished := find()
+		return len(unfinished) == 0 || usual.HasPassed() && slices.ContainsFunc(unfinished, isHeld) // That one cannot show.
+	}
+	if !t.awaitReports(at, isComplete) {
+		return
+	}
+	s := &stop{Stop: at, unfinished: setOf(seq.Map(find(), func(p check.Placed) history.ID { return p.ID }))}
+	if len(s.unfinished) == 0 {
+		return
+	}
+	s.latest = history.ID(t.history.Len())
+	s.succeeded = make(chan struct{})
+	s.succeed = sync.OnceFunc(func() { close(s.succeeded) })
+	t.stops.all.Store(new(append(slices.Clip(t.stops.list()), s)))
+	t.owners.Record.Timeline().Add("service", "the group has committed %s of %q that the instance has not handled",
+		evidence.Plural(len(s.unfinished), "message"), t.Name)
+}
+
+// endStops records that a service has its next instance. The results that its predecessor has stored are read first.
+func (t *Topic) endStops(next *service.Instance) {
+	for _, s := range t.stops.list() {
+		if s.Runner == next.Runner && !s.isOver.Load() {
+			if t.results.isDeclared() && !s.IsProgram() {
+				poll.Sleep(t.env.Context(), t.usualLag())
+			}
+			_ = t.results.readResults() // A check reports the results that cannot be read.
+			s.isOver.Store(true)
+		}
+	}
+}
+
+// awaitReports lets the history catch up with what a service has stored, while its outputs are held. It reports whether that
+// has succeeded.
+func (t *Topic) awaitReports(at service.Stop, isComplete func() bool) bool {
+	if t.results.readResults() != nil {
+		return false
+	}
+	// Whatever a program has stored counts, however late it shows.
+	mayLag := !at.IsAtHandler && (!at.IsProgram() || !t.results.isDeclared())
+	if mayLag {
+		t.run(t.env.Context(), goal{holds: isComplete, budget: t.scaled(waits.Lag)})
+	}
+	return t.env.Context().Err() == nil
 }

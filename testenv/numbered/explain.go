@@ -2,6 +2,7 @@ package numbered
 
 import (
 	"slices"
+	"sync"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
@@ -10,6 +11,13 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/judge"
 )
+
+// explainer is the third layer of a topic. It tells why a rule has failed.
+type explainer struct {
+	recorder
+	// elsewhere has the messages that have a copy from which the consumer may still handle them.
+	elsewhere sync.Map
+}
 
 // facts gathers the input of the rules of blame. Without a read of the topic, it has nothing about single messages.
 func (ex *explainer) facts(topic *check.Topic) facts {
@@ -104,10 +112,4 @@ func (ex *explainer) signsOfRemoval(gone []check.Violation) verdict.Signs {
 	}
 	signs.Handled = ex.describeHandled(messages)
 	return signs
-}
-
-// explainer tells why a rule has failed.
-type explainer struct {
-	recorder
-	losses
 }

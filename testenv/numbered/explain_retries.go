@@ -6,10 +6,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
-
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
+	"github.com/brokerfault/brokerfault/testenv/internal/fault/aim"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
@@ -159,4 +159,24 @@ func (ex *explainer) adviseOnSkipped(f facts, skipped []check.Placed, a allowanc
 	}
 	return fmt.Sprintf("#%d is not acknowledged, so it can still come again: if the consumer retries it with Nack, "+
 		"set AnyOrder in the topic's Spec, and a budget above the delay of that retry", skipped[0].ID)
+}
+
+// mayReturn reports whether a message has gone to a retry topic, to its own topic again, or to a file of a program.
+func (ex *explainer) mayReturn(m check.Placed) bool {
+	if _, isKnown := ex.elsewhere.Load(m.ID); isKnown {
+		return true
+	}
+	ex.excuseDeadLetters()
+	isSentBack := func(p tally.Pulled) bool { return !p.SentBack.IsZero() }
+	latest, err := ex.readWithoutAppending(waits.BestEffort)
+	if err != nil {
+		return true
+	}
+	isSpooled := ex.owners.Programs.HasWritten(ex.began, aim.NumberOf(ex.wireNumber(m.ID)).IsIn)
+	has := isSpooled || latest.Copies(m.ID) > 1 ||
+		slices.ContainsFunc(ex.backend.Pulls(m), isSentBack) || len(ex.readRetries()[m.ID]) > 0
+	if has {
+		ex.elsewhere.Store(m.ID, nil)
+	}
+	return has
 }

@@ -13,22 +13,15 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/store"
 )
 
-// Feed makes the reference client append up to twenty messages a second to each partition, and 400 to all of them, until
-// the test ends. It keeps a backlog of what the consumer reports to [Topic.Handled] in about three seconds, or of one batch
-// if the consumer waits for full batches. It adds few messages during an outage. For a large backlog, call [Topic.Append].
-//
-// Network faults do not affect the reference client. Injecting the first fault blocks until Handled has seen a message of
-// every partition. The messages before that one are not required, because a consumer may begin at the end.
-func (t *Topic) Feed() {
-	t.report.T.Helper()
-	if !t.supply.feeding {
-		t.supply.feeding = true
-		t.noteWrite("feeds %q from now on")
-		t.env.Go(t.feed)
-	}
+// feeder is the first layer of a topic. It writes the messages, reads them back, and has the loop in which all waits run.
+type feeder struct {
+	*base
+	supply
+	reader
+	appends appendLog
 }
 
-// supply gives the consumer messages.
+// supply is the state of the feed.
 type supply struct {
 	// feeding and appended say that the case has called Feed and Append.
 	feeding, appended bool
@@ -116,12 +109,4 @@ func (s pacedStore) Append(ctx context.Context, partition int, numbers []string)
 func (fd *feeder) appendBurst(ctx context.Context, n int) error {
 	_, err := fd.reference.AppendToAll(ctx, n)
 	return err
-}
-
-// feeder is the first step of a topic. It writes the messages, reads them back, and has the loop in which all waits run.
-type feeder struct {
-	*base
-	supply
-	reader
-	appends appendLog
 }

@@ -29,7 +29,7 @@ const (
 // The backlog is the number of messages that are appended and not yet handled. A partition is fed at full speed while
 // its backlog is below its share of a limit, and otherwise gets only a trickle. The limit follows from two estimates:
 //
-//   - The consumer's speed is the most messages that it has handled within one waits.PaceSpan.
+//   - The consumer's speed is the most messages that it has handled within one [waits.PaceSpan].
 //   - Its batch size is measured in rounds. A round ends when the consumer handles a message that was appended during
 //     that round. The round's largest backlog was therefore enough to fill a batch.
 type pace struct {
@@ -44,7 +44,7 @@ type pace struct {
 	// reachedAt is the latest time at which the consumer has handled its first message of a partition.
 	reachedAt time.Time
 
-	// recent holds the times of the messages handled within waits.PaceSpan of the latest one, counted from origin.
+	// recent holds the times of the messages handled within [waits.PaceSpan] of the latest one, counted from origin.
 	recent []time.Duration
 	origin time.Time
 	// latest is the message that was handled last.
@@ -113,8 +113,8 @@ func (p *pace) trickleInterval(at progress, limit int) time.Duration {
 	if p.topSpeed == 0 {
 		return waits.Trickle
 	}
-	// The consumer handles topSpeed messages of all partitions in one waits.PaceSpan. It therefore handles that many of each
-	// partition in one waits.PaceSpan times the number of partitions.
+	// The consumer handles topSpeed messages of all partitions in one [waits.PaceSpan]. It therefore handles that many of each
+	// partition in one [waits.PaceSpan] times the number of partitions.
 	spanOfAll := waits.PaceSpan * time.Duration(len(p.partitions))
 	interval := max(waits.Trickle, trickleFactor*spanOfAll/time.Duration(p.topSpeed))
 

@@ -21,7 +21,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/store"
 )
 
-// reader reads the topic back with the reference client, and reports that client's failures.
+// reader has the reference client, and what it has read before a fault.
 type reader struct {
 	reference *referenceTopic
 	// backlog is the topic as read before the active faults. It is nil unless that read found unhandled messages.

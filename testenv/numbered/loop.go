@@ -88,8 +88,8 @@ func (fd *feeder) awaitThat[D ~int64](budget D, condition func() bool) bool {
 }
 
 // pause returns the time between two looks of the loop.
-func (b *base) pause() time.Duration {
-	return max(workload.PollInterval, time.Duration(b.history.Len())*waits.PerMessage)
+func (fd *feeder) pause() time.Duration {
+	return max(workload.PollInterval, time.Duration(fd.history.Len())*waits.PerMessage)
 }
 
 // atMostEvery returns a function for a part of a look that is too costly for each. It calls f once an interval has passed.

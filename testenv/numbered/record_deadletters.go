@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"sync/atomic"
+	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/backend"
@@ -19,6 +20,8 @@ type deadLetters struct {
 	// reading guards tail.
 	reading chan struct{}
 	tail    store.Tail
+	// readAt is the earliest time for the next read of a wait.
+	readAt atomic.Pointer[time.Time]
 	// unknown is the first value that is no numbered message, and unknownVaries says that there are different ones.
 	unknown       atomic.Pointer[string]
 	unknownVaries atomic.Bool
@@ -98,4 +101,12 @@ func (rc *recorder) keepingUnknown(e store.Encoding) store.Encoding {
 		return string(stored), nil
 	}
 	return e
+}
+
+// pollDeadLetters is [recorder.excuseDeadLetters] for a wait, which may call it at any rate.
+func (rc *recorder) pollDeadLetters() {
+	if due := rc.deadLetters.readAt.Load(); due == nil || time.Now().After(*due) {
+		rc.deadLetters.readAt.Store(new(time.Now().Add(waits.AtDeadLetters)))
+		rc.excuseDeadLetters()
+	}
 }

@@ -151,7 +151,7 @@ func (rc *recorder) considerPoison(topic *check.Topic, unhandled []check.Violati
 	return err
 }
 
-// describeBlockage describes a consumer that stays at a poison message throughout waits.Settle, or returns "".
+// describeBlockage describes a consumer that stays at a poison message throughout [waits.Settle], or returns "".
 func (rc *recorder) describeBlockage() string {
 	topic, err := rc.readWithoutAppending(waits.BestEffort)
 	if err != nil || !rc.history.Query(hasDeliveries) {

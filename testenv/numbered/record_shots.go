@@ -113,13 +113,13 @@ func (s *aimedShot) hits() []aim.Sighting {
 }
 
 // patienceWith returns after which time without a request the service is taken to have given up.
-func (b *base) patienceWith(s *aimedShot) time.Duration {
+func (rc *recorder) patienceWith(s *aimedShot) time.Duration {
 	var longest time.Duration
 	hits := s.hits()
 	for i := 1; i < len(hits) && len(hits) == s.Progress().Hits; i++ {
 		longest = max(longest, hits[i].At.Sub(hits[i-1].At))
 	}
-	return b.scaled(waits.Retry) + 2*longest
+	return rc.scaled(waits.Retry) + 2*longest
 }
 
 // mayHaveStored reports whether a store may have the message in some form, such as in an inbox, from which its result can follow.

@@ -3,15 +3,13 @@ package numbered
 import (
 	"fmt"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
-
-	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
@@ -55,70 +53,6 @@ func (ss *stops) noteReport() {
 			earlier.succeed()
 		}
 	}
-}
-
-// noteUnfinished records the messages that the group has committed at a stop, and that are not handled.
-func (t *Topic) noteUnfinished(at service.Stop) {
-	if !t.deployments.mayConsume(at.Runner) {
-		return
-	}
-	t.updatePosition()
-	topic, err := t.readWithoutAppending(waits.BestEffort)
-	if err != nil {
-		t.owners.Record.Timeline().Add("note", "%q could not be read when the instance had stopped: %v", t.Name, err)
-		return
-	}
-	committed := t.findUnfinished(topic)
-	find := func() []check.Placed {
-		t.pollDeadLetters()
-		return seq.Filter(committed, func(p check.Placed) bool { return !t.history.IsHandled(p.ID) })
-	}
-	usual := poll.In(t.usualLag() + t.scaled(waits.Idle))
-	isHeld := func(p check.Placed) bool { return t.shots.isHeld(p.ID) }
-	isComplete := func() bool {
-		unfinished := find()
-		return len(unfinished) == 0 || usual.HasPassed() && slices.ContainsFunc(unfinished, isHeld) // That one cannot show.
-	}
-	if !t.awaitReports(at, isComplete) {
-		return
-	}
-	s := &stop{Stop: at, unfinished: setOf(seq.Map(find(), func(p check.Placed) history.ID { return p.ID }))}
-	if len(s.unfinished) == 0 {
-		return
-	}
-	s.latest = history.ID(t.history.Len())
-	s.succeeded = make(chan struct{})
-	s.succeed = sync.OnceFunc(func() { close(s.succeeded) })
-	t.stops.all.Store(new(append(slices.Clip(t.stops.list()), s)))
-	t.owners.Record.Timeline().Add("service", "the group has committed %s of %q that the instance has not handled",
-		evidence.Plural(len(s.unfinished), "message"), t.Name)
-}
-
-// endStops records that a service has its next instance. The results that its predecessor has stored are read first.
-func (t *Topic) endStops(next *service.Instance) {
-	for _, s := range t.stops.list() {
-		if s.Runner == next.Runner && !s.isOver.Load() {
-			if t.results.isDeclared() && !s.IsProgram() {
-				poll.Sleep(t.env.Context(), t.usualLag())
-			}
-			_ = t.results.readResults() // A check reports the results that cannot be read.
-			s.isOver.Store(true)
-		}
-	}
-}
-
-// awaitReports lets the history catch up with what a service has stored, while its outputs are held. It reports whether that
-// has succeeded.
-func (t *Topic) awaitReports(at service.Stop, isComplete func() bool) bool {
-	if t.results.readResults() != nil {
-		return false
-	}
-	// Whatever a program has stored counts, however late it shows.
-	mayLag := !at.IsAtHandler && (!at.IsProgram() || !t.results.isDeclared())
-	if mayLag {
-		t.run(t.env.Context(), goal{holds: isComplete, budget: t.scaled(waits.Lag)})
-	}
-	return t.env.Context().Err() == nil
 }
 
 // dropsReport reports whether a message counts as lost at a stop, although it is reported as handled now. caller is the service
@@ -191,4 +125,36 @@ func (ss *stops) considerUnfinished(missing []check.Violation, err error) error 
 	})
 	err = fmt.Errorf("%w; the service had committed %d of them, and had not handled them when it %s", err, n, how)
 	return &evidence.CausedError{Err: err, Cause: evidence.EarlyCommit, Fix: earlyCommitFix}
+}
+
+// eviction has the time from which the broker may keep something for an instance that has ended. It is safe for concurrent use.
+type eviction struct {
+	// endedAt is nil until an instance has ended.
+	endedAt atomic.Pointer[time.Time]
+}
+
+func (rc *recorder) noteEnd() { rc.endedAt.Store(new(time.Now())) }
+
+// timeHidden returns how much longer the broker may hide the unhandled messages of a read, because an instance that has ended had
+// received them. It is zero if any of them could be handled now.
+func (rc *recorder) timeHidden(topic *check.Topic) time.Duration {
+	ended := rc.endedAt.Load()
+	if ended == nil || !rc.hidesAcknowledgements() {
+		return 0
+	}
+	delivered := rc.backend.Deliveries()
+	hidden := countStored(topic, func(p check.Placed) bool {
+		m := delivered.Of(p)
+		return isUnhandled(p) && m.Deliveries > 0 && m.Acknowledged.IsZero() && m.Delivered.Before(*ended)
+	})
+	if hidden == 0 || hidden < countStored(topic, isUnhandled) && !rc.spec.FIFO { // In a FIFO topic, the others wait for those.
+		return 0
+	}
+	return max(0, rc.scaled(waits.Hidden)-poll.Since(*ended))
+}
+
+// evictDead removes the members that a program's process has left in the group. Any goroutine may call it.
+func (rc *recorder) evictDead() {
+	rc.noteEnd()
+	rc.backend.EvictDead()
 }

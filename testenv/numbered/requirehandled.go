@@ -97,7 +97,7 @@ type recovery struct {
 	topic *check.Topic
 	// owed is the outcome of the wait for commits, or nil if there was none.
 	owed *debt
-	// canWork is [phase.canWork] after the first wait.
+	// canWork is [base.canWork] after the first wait.
 	canWork bool
 }
 

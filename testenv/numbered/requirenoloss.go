@@ -85,7 +85,7 @@ type crashTest struct {
 // first killed in that state.
 func (c *crashTest) kill(s *testenv.Service) {
 	c.report.T.Helper()
-	if c.aiming.commitsUnstored.Load() {
+	if c.commitsUnstored.Load() {
 		c.inject("a kill while the store fails", whileRejected(s.Kill()))
 	}
 	c.inject("a kill", s.Kill())
@@ -165,7 +165,7 @@ func (c *crashTest) failStore(point *aim.Point, link *lease.Dependency, isReadab
 			NotHit: func() error { return errors.New("no message has had the same requests as an earlier one") },
 		}).(testenv.Fault)
 		c.inject(name, f)
-		if c.aiming.hasGivenUp.Swap(false) { // Otherwise the next strike need not wait for a message that comes again later.
+		if c.hasGivenUp.Swap(false) { // Otherwise the next strike need not wait for a message that comes again later.
 			c.requireRecovery()
 		}
 	}

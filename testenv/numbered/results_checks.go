@@ -82,7 +82,7 @@ func (d *dialedAddresses) watch(ctx context.Context) context.Context {
 	return httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{ConnectStart: func(_, address string) { d.all.Store(address, nil) }})
 }
 
-// errNoResult returns the error of a wait for the first result of a partition. work is that of [linkView.describeWork].
+// errNoResult returns the error of a wait for the first result of a partition. work is that of [base.describeWork].
 func (r *results) errNoResult(partition int, work string) error {
 	latest, final := r.errors()
 	if mistake := cmp.Or(final, r.list.errOldMessage(r)); mistake != nil {

@@ -9,28 +9,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 )
 
-// numberIn returns the number of the message that a result stands for. For any other value, it returns what Spec.Decode makes
-// of it. Unlike [values.decode], it does not depend on which messages were sent so far.
-func (b *base) numberIn(value string) string {
-	plain := plainNumber(value)
-	if plain == "" {
-		number := b.form.Value([]byte(value))
-		if unpadded := strings.TrimRight(value, " "); unpadded != value && !isNumber(number) {
-			return b.form.Value([]byte(unpadded))
-		}
-		return number
-	}
-	if b.spec.Decode == nil {
-		return plain
-	}
-	for _, encoded := range []string{value, plain} { // The case's format may consist of digits too.
-		if number, err := b.callDecode([]byte(encoded)); err == nil && isNumber(number) && string(b.form.Stored(number)) == encoded {
-			return number
-		}
-	}
-	return plain
-}
-
 // withExponent matches a number of ten digits as Go, Java and JavaScript may print a float.
 var withExponent = regexp.MustCompile(`^[1-9](\.\d+)?[eE]\+?0*9$`)
 
