@@ -106,8 +106,11 @@ func retest(ctx context.Context, r release, ids *regexp.Regexp) error {
 	open := seq.Filter(r.product.Findings, func(f *findings.Finding) bool {
 		return f.Reproduced() && f.Fixed == "" && f.LastTested() != r.version && ids.MatchString(f.ID())
 	})
-	runner := suite.Runner{Suite: s, Listing: listing}
-	runner.Finished = func(results.Progress) {}
+	runner := suite.Runner{Suite: s, Listing: listing}.WithFinished(func(p results.Progress) {
+		if c := p.Cell; c != nil && c.Partial != results.Unfinished {
+			fmt.Fprintf(os.Stderr, "%s with %s: %s\n", c.Case, c.With, c.Outcome())
+		}
+	})
 	outcomes, err := r.examine(open, listing.Cases, func(probes []controls.Probe, count int) ([]controls.Tally, error) {
 		fmt.Fprintf(os.Stderr, "%s: running %d controls with -count=%d\n", r, len(probes), count)
 		return controls.RunProbes(ctx, runner.WithCount(count), probes)
