@@ -126,7 +126,7 @@ func TestDataCoversTheRecommendedRelease(t *testing.T) {
 		if p.Module == "" {
 			continue
 		}
-		assert.Equal(t, p.Reviewed(), p.Recommended, "test the newest release that the data covers")
+		assert.Equal(t, p.releases[len(p.releases)-1], p.Recommended, "test the newest release that the data covers")
 	}
 }
 
