@@ -69,6 +69,48 @@ func handleAll(ctx context.Context, consumer pulsar.Consumer, orders *numbered.T
 	}
 }
 
+// consumerOf returns the main function of a service that reports each message to its topic, and acknowledges it cumulatively.
+func consumerOf(env *testenv.Env, broker *testenv.Pulsar, orders *numbered.Topic) func(context.Context) error {
+	return func(ctx context.Context) error {
+		client, err := pulsarkit.Open(env, broker, "client", pulsar.ClientOptions{})
+		if err != nil {
+			return err
+		}
+		defer client.Close()
+		consumer, err := client.Subscribe(pulsar.ConsumerOptions{
+			Topic: orders.Name, SubscriptionName: orders.Group, ReceiverQueueSize: permits,
+			SubscriptionInitialPosition: pulsar.SubscriptionPositionEarliest,
+		})
+		if err != nil {
+			return err
+		}
+		for {
+			m, err := consumer.Receive(ctx)
+			if err != nil {
+				return err
+			}
+			orders.Handled(m.Payload())
+			_ = consumer.AckCumulative(m) // The broker delivers the message again if this fails.
+		}
+	}
+}
+
+// freshReceives returns the witness "a new client gets a message of the topic, in a new subscription".
+func freshReceives(t *testing.T, env *testenv.Env, broker *testenv.Pulsar, orders *numbered.Topic) testenv.Probe {
+	receives := func(ctx context.Context, client pulsar.Client) error {
+		consumer, err := client.Subscribe(pulsar.ConsumerOptions{
+			Topic: orders.Name, SubscriptionName: env.UniqueName("witness"),
+			SubscriptionInitialPosition: pulsar.SubscriptionPositionEarliest,
+		})
+		if err != nil {
+			return err
+		}
+		_, err = consumer.Receive(ctx)
+		return err
+	}
+	return pulsarkit.TopicNamed(t, env, broker, orders.Name).Fresh("witness", pulsar.ClientOptions{}, receives)
+}
+
 // subscriber is a consumer with a dedicated client, which also sends the messages that the consumer has to get.
 type subscriber struct {
 	*pulsarkit.Consumer

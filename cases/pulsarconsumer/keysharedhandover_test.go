@@ -2,16 +2,14 @@ package pulsarconsumer
 
 import (
 	"context"
-	"fmt"
-	"strconv"
 	"testing"
 	"time"
 
 	"github.com/apache/pulsar-client-go/pulsar"
-	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/internal/pulsarkit"
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
 
 // When a key moves to another Key_Shared consumer, the broker counts the key's unacknowledged messages, and blocks the key
@@ -23,39 +21,30 @@ func TestKeySharedConsumerGetsAllKeysAfterItsRestartDuringAHandover(t *testing.T
 	env := testenv.Incident(t, "https://github.com/apache/pulsar/pull/24736", pulsar.NewClient, keySharedHandover)
 
 	// Setup: one consumer holds an unacknowledged message for each of 50 keys.
-	orders := pulsarkit.NewTopic(t, env, env.StartPulsar(testenv.PulsarSpec{}))
-	client := orders.NewClient("client", pulsar.ClientOptions{})
+	broker := env.StartPulsar(testenv.PulsarSpec{})
+	orders := numbered.NewTopic(env, broker, numbered.Spec{Keys: keys})
+	topic := pulsarkit.TopicNamed(t, env, broker, orders.Name)
+	client := topic.NewClient("client", pulsar.ClientOptions{})
 	// The broker derives a consumer's keys from its name, so a consumer that joins again gets the same keys.
 	join := func(name string) pulsar.Consumer {
-		return orders.NewConsumer(client, pulsar.ConsumerOptions{SubscriptionName: "billing", Type: pulsar.KeyShared, Name: name})
-	}
-	getsAllKeys := func(consumer pulsar.Consumer) testenv.Probe {
-		return testenv.NoRetry(func(ctx context.Context) error {
-			for got := map[string]bool{}; len(got) < keys; {
-				m, err := consumer.Receive(ctx)
-				if err != nil {
-					return fmt.Errorf("%s has received %d of %d keys: %w", consumer.Name(), len(got), keys, err)
-				}
-				got[m.Key()] = true
-			}
-			return nil
-		})
+		return topic.NewConsumer(client, pulsar.ConsumerOptions{SubscriptionName: orders.Group, Type: pulsar.KeyShared, Name: name})
 	}
 	old := join("old")
-	producer := orders.NewProducer(client, pulsar.ProducerOptions{DisableBatching: true})
-	for key := range keys {
-		_, err := producer.Send(env.Context(), &pulsar.ProducerMessage{Key: strconv.Itoa(key), Payload: []byte("order")})
-		require.NoError(t, err)
-	}
-	env.Within("the old consumer gets every key, and acknowledges none", 10*time.Second, getsAllKeys(old))
+	orders.Append(keys)
+	env.Within("the old consumer gets every key, and acknowledges none", 10*time.Second,
+		testenv.NoRetry(testenv.InARow(keys, func(ctx context.Context) error {
+			_, err := old.Receive(ctx)
+			return err
+		})))
 
 	// Trigger: a new consumer joins, leaves and joins again. Then the old consumer leaves.
 	join("new").Close()
 	restarted := join("new")
 	old.Close()
 
-	// Expectation: the new consumer gets all 50 keys within 10 s.
-	env.Named("consumer/complete").Within("the new consumer gets every key", 10*time.Second, getsAllKeys(restarted))
+	// Expectation: the new consumer gets the messages of all 50 keys within 10 s.
+	env.Go(func(ctx context.Context) { handleAll(ctx, restarted, orders) })
+	orders.RequireHandled(10 * time.Second)
 }
 
 var keySharedHandover = testenv.Case{
