@@ -134,7 +134,7 @@ func judgeFile(w io.Writer, file string) (evidence.Verdict, error) {
 		if j.Changed() {
 			fmt.Fprintf(&details, "  changed: %s was recorded as %v\n", j.Recorded.Name, j.Recorded.Kind)
 		}
-		if result := j.Current(h.Promises()); result.Kind != history.CheckPassed {
+		if result := j.Current(); result.Kind != history.CheckPassed {
 			describeFailure(&details, result)
 			if !traced[result.Name] {
 				traced[result.Name] = traceViolation(&details, h, j.Again)

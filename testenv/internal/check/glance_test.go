@@ -14,7 +14,7 @@ func TestGlanceFindsAViolationWithoutListingAll(t *testing.T) {
 	h.Append(history.Event{Kind: history.Excused, Span: history.One(1)})
 	empty := Record(h, h.Now(), [][]history.Stored{nil})
 	assert.Len(t, empty.Glance(TopicNoLoss).Violations, 1)
-	excusing := Check{Rule: unlessExcused(lost)}
+	excusing := Check{Rule: unlessHandled(lost)}
 	assert.NotEmpty(t, empty.Glance(excusing).Violations, "this rule drops the first record")
 
 	whole := Record(h, h.Now(), [][]history.Stored{{{Offset: 0, ID: 1}, {Offset: 1, ID: 2}, {Offset: 2, ID: 3}}})

@@ -24,24 +24,11 @@ func (j Judgment) Changed() bool {
 }
 
 // Current returns the new result if it has changed, and otherwise the recorded one.
-func (j Judgment) Current(p history.Promises) history.Event {
+func (j Judgment) Current() history.Event {
 	if !j.Changed() {
 		return j.Recorded
 	}
-	again := *j.Again
-	if warnedFormerly(again.Check.ID, p) {
-		again.Check.Level = Advisory
-	}
-	return again.Event()
-}
-
-// warnedFormerly reports whether a rule only warned when an earlier release wrote a history with these promises.
-func warnedFormerly(id string, p history.Promises) bool {
-	if id == ConsumerNoStaleCommit.ID {
-		return !p.AtLeastOnce // Claims had this ID for ConsumerNoEvictedCommit.
-	}
-	lenient := []string{ConsumerDeliversOnce.ID, ConsumerNoRewind.ID, ConsumerRetryOrder.ID, TopicKeyAffinity.ID}
-	return p.Lenient && slices.Contains(lenient, id)
+	return j.Again.Event()
 }
 
 // Verdict returns the verdict of a saved history: the test's own, unless the judgments change a rule's result. reason
@@ -54,7 +41,7 @@ func Verdict(h *history.History, all []Judgment) (verdict evidence.Verdict, reas
 	if end.Kind != history.Concluded {
 		return "", "", errors.New("the history is incomplete: it lacks the test's verdict")
 	}
-	failsNow := slices.ContainsFunc(all, func(j Judgment) bool { return j.Current(h.Promises()).Kind == history.CheckFailed })
+	failsNow := slices.ContainsFunc(all, func(j Judgment) bool { return j.Current().Kind == history.CheckFailed })
 	failedThen := slices.ContainsFunc(all, func(j Judgment) bool { return j.Recorded.Kind == history.CheckFailed })
 	verdict = evidence.Verdict(end.Name)
 	switch {
@@ -96,7 +83,7 @@ func Rejudge(h *history.History) ([]Judgment, error) {
 			if recorded.Ref != 0 && topic.Read.Seq != recorded.Ref {
 				topic = topicOf(h, h.Event(recorded.Ref))
 			}
-			c, _ := Find(recorded.Name)
+			c := ofStored(recorded.Name, h.Promises())
 			result := (&View{State: state, Topic: topic}).evaluate(c)
 			if omitted := len(result.Violations) - keptViolations; omitted > 0 {
 				result.omitted = omitted
@@ -130,7 +117,7 @@ func judgmentsOf(h *history.History) (all []Judgment, due map[int][]int, err err
 		case results[a] != nil || e.Ref == 0 && !isOfSamples(e):
 			all = append(all, Judgment{e, results[a]})
 		default:
-			if c, known := Find(e.Name); !known || c.Rule == nil {
+			if ofStored(e.Name, h.Promises()).Rule == nil {
 				return nil, nil, fmt.Errorf("event %d: this release has no rule for the check %.60q", e.Seq, e.Name)
 			}
 			size, isRead := stored[e.Ref]

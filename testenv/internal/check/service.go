@@ -1,7 +1,6 @@
 package check
 
 import (
-	"slices"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
@@ -34,29 +33,3 @@ var (
 		Doc: "After a fault, the command of `-verify` passes for all accepted messages within `-recovery`. No message is sent meanwhile.",
 	})
 )
-
-// Only the saved histories of earlier releases have these checks. The service's output takes the place of the topic there.
-var (
-	_ = define(Check{
-		ID: "output/no-loss", Text: "every accepted message is in the output", Symptom: evidence.Loss, Rule: unlessExcused(lost),
-		Heading: "missing, although later messages have arrived",
-		Doc:     "Only older histories have it. In `accept`, it stands for a loss in `consumer/complete`.",
-	})
-	_ = define(Check{
-		ID: "output/no-duplicates", Text: "no message is in the output twice", Symptom: evidence.Duplicates,
-		Rule: unlessExcused(duplicated), Heading: "repeated",
-		Doc: "Only older histories have it. In `accept`, it stands for `consumer/no-replay`.",
-	})
-	_ = define(Check{
-		ID: "output/order", Text: "the messages of a key are in order", Symptom: evidence.Order, Rule: unlessExcused(storedLate),
-		Heading: "out of order",
-		Doc:     "Only older histories have it. In `accept`, it stands for `consumer/order`.",
-	})
-)
-
-// unlessExcused leaves out the records that a service is not responsible for.
-func unlessExcused(rule func(*View) []Violation) func(*View) []Violation {
-	return func(v *View) []Violation {
-		return slices.DeleteFunc(rule(v), func(found Violation) bool { return v.Record(found.ID).Handled > 0 })
-	}
-}

@@ -18,7 +18,7 @@ const strictChecksums = "--strict-checksums"
 const plugin = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0"
 
 var goal = []string{
-	"-B", strictChecksums, noWagonBackoff, "-Dstyle.color=never", "-f", pomFile, plugin + ":copy-dependencies", "-DincludeScope=runtime",
+	"-B", strictChecksums, "-Dstyle.color=never", "-f", pomFile, plugin + ":copy-dependencies", "-DincludeScope=runtime",
 }
 
 // maven puts the jars of a distribution into dir, which must be empty.

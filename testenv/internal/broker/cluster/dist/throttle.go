@@ -11,10 +11,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 )
 
-// noWagonBackoff makes Maven before 3.9 report a response 429 after one pause. It would otherwise keep requesting the file,
-// and fail without naming the status if a request succeeds ("Attempted read from closed stream").
-const noWagonBackoff = "-Dmaven.wagon.httpconnectionManager.maxBackoffSeconds=1"
-
 // throttledFor is how long a cache makes no further retries after all have failed. Every distribution of a run would
 // otherwise repeat them, and the tests would reach their time limit before the cause is named.
 const throttledFor = 10 * time.Minute
