@@ -336,6 +336,27 @@ func TestBrokerMustBeRetriedWithAPause(t *testing.T) {
 	}
 }
 
+// A busy machine decides only whether a real loop fails or has no verdict.
+func TestRealLoopNeverPasses(t *testing.T) {
+	d, _ := scenario(t, func(tb testing.TB) {
+		e := New(tb, Case{})
+		b := echoBroker(t, e, "one")
+		connected(t, b, "one")
+		call := roundTrip(b.nodes.Links()["one/client"])
+		cut := e.Inject(b.Cut())
+		e.Go(func(ctx context.Context) {
+			for ctx.Err() == nil && call(ctx) != nil {
+				continue
+			}
+		})
+		cut.Last(2 * time.Second)
+		cut.Heal()
+		e.Recovers("it works", time.Minute, call)
+	})
+	assert.True(t, d.Failed(), d.Text())
+	assert.Contains(t, d.Attrs()["reason"], "retries")
+}
+
 func TestClientsMustNotPileUp(t *testing.T) {
 	t.Parallel()
 	const errorsInCut = 5

@@ -120,6 +120,7 @@ func (e *Env) applyAndProve(f Fault) *Injected {
 func (e *Env) stepsOf(f Fault) lifecycle.Fault {
 	steps := e.holder.stepsOf(f)
 	if e.judge.WatchesClient() {
+		steps.Retries = e.judge.WatchRetries(e.Context())
 		readLinks := e.holder.watch(f)
 		steps.Read = func() lifecycle.Reading {
 			r := readLinks()

@@ -14,6 +14,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/observed"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/retries"
 )
 
 const (
@@ -81,11 +82,13 @@ func (r *run) backsOff(d time.Duration, f fault, attempts func() int) {
 	before := attempts()
 	sent := r.countSent()
 	began := time.Now()
+	watch := retries.StartWatch(r.env.Context(), attempts)
 	r.rest(d, f)
+	watch.Stop()
 	messages := r.countSent() - sent + len(r.inputs)*keys*backlogOfKey
 	r.owners.Judge.NoteRetries(history.Retries{
 		Fault: r.owners.Faults.Latest().Name, Took: poll.Since(began), Clients: clients, Calls: messages, Messages: messages,
-		Requests: attempts() - before,
+		Requests: attempts() - before, Stalled: watch.Stalled(),
 	})
 	r.heal(f)
 }

@@ -2,6 +2,7 @@ package check
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
@@ -19,6 +20,9 @@ const (
 	// reconnectsPerSecond is more than twice the rate of a constant pause of 100 ms.
 	reconnectsPerSecond = 25
 )
+
+// MinLoop is the fewest attempts that look like a loop.
+const MinLoop = 16
 
 // Rate is the number of one kind of attempts, with its limit.
 type Rate struct {
@@ -49,6 +53,19 @@ func (r Rate) isExceeded() bool { return r.Attempts > r.Limit }
 
 // IsStorm reports whether a sample has more attempts than a client makes that backs off.
 func IsStorm(r history.Retries) bool { return seq.Count(Rates(r), Rate.isExceeded) > 0 }
+
+// MayHideStorm reports whether a sample is no storm, but would be one without the time that the clients were stalled. Such a
+// sample proves nothing, because only the clients' own pauses show that they back off.
+func MayHideStorm(r history.Retries) bool {
+	if IsStorm(r) || r.Took <= 0 {
+		return false
+	}
+	r.DependencyCalls += r.DoubtfulCalls
+	own := 1 - r.Stalled.Seconds()/r.Took.Seconds()
+	return slices.ContainsFunc(Rates(r), func(rate Rate) bool {
+		return rate.Attempts >= MinLoop && float64(rate.Attempts) > own*float64(rate.Limit)
+	})
+}
 
 // storm returns the counts of the latest sample of retries that exceed their limits.
 func storm(v *View) []Violation {

@@ -240,7 +240,8 @@ var (
 		Rule: storm, OfSamples: true, Heading: "too many retries",
 		Doc: "During a fault, each client or worker makes at most 100 lookups or failing requests a second, plus 5 for each record. " +
 			"A case allows three times as many failed connections, and 100 workers that call a `Dependency`. " +
-			"In `storage-fails`, a producer reconnects at most 25 times a second.",
+			"In `storage-fails`, a producer reconnects at most 25 times a second. " +
+			"If only the delays of a busy machine keep a client below its limit, the verdict is *environment*.",
 	})
 	RetriesSlowDown = define(Check{
 		ID: "retries/slow-down", Text: "the producer backs off while its writes fail", Symptom: evidence.Violation,

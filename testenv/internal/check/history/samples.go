@@ -14,6 +14,8 @@ type Retries struct {
 	// Fault names the fault, or is empty if that is the latest one.
 	Fault string        `json:"fault,omitempty"`
 	Took  time.Duration `json:"took_ns"`
+	// Stalled is how much of that time a busy machine or a slow broker may have kept the clients from retrying.
+	Stalled time.Duration `json:"stalled_ns,omitempty"`
 	// Clients is how many clients or workers may have retried concurrently.
 	Clients int `json:"clients,omitempty"`
 	// Calls counts the calls that the clients have got, or their records, and Messages those that they have sent or received.
@@ -30,6 +32,8 @@ type Retries struct {
 	// DependencyDials and DependencyCalls count the attempts to use something else than a broker, without a pause.
 	DependencyDials int `json:"dependency_dials,omitempty"`
 	DependencyCalls int `json:"dependency_calls,omitempty"`
+	// DoubtfulCalls counts the further calls whose only pauses a busy machine may have caused.
+	DoubtfulCalls int `json:"doubtful_calls,omitempty"`
 }
 
 // Profile is what a goroutine profile shows of a client. Profiles are about a second apart.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/support/order"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/retries"
 )
 
 const healInterval = 200 * time.Millisecond
@@ -24,6 +25,8 @@ type Fault struct {
 	ApplyLimit, ProofLimit, HealLimit time.Duration
 	// Read returns the clients' current counters. It is nil if no client is checked.
 	Read func() Reading
+	// Retries watches the clients' failed attempts until the fault ends. It is nil if their rate is not checked.
+	Retries *retries.Watch
 	// Effect returns the effect on the client that the fault itself has recorded, or "". It may be nil.
 	Effect func() string
 	// Met returns an error unless the case's own probe sees that the fault has affected the client. It may be nil.
@@ -141,6 +144,9 @@ func (i *Injection) Undo(ctx context.Context) error {
 func (i *Injection) NoteEnd() {
 	if i.Read != nil {
 		i.end = new(i.Read())
+	}
+	if i.Retries != nil {
+		i.Retries.Stop()
 	}
 }
 

@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"context"
 	"slices"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
@@ -9,12 +10,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/support/retries"
 )
 
-const (
-	// minClients allows for one client that tries its seeds as well as its broker.
-	minClients = 3
-	// minNoted is the fewest attempts that the timeline mentions.
-	minNoted = 16
-)
+// minClients allows for one client that tries its seeds as well as its broker.
+const minClients = 3
 
 // judgeBackOff checks the rate of the client's failed connections and requests during each fault, and that of its
 // connections during each cut of a link to a dependency.
@@ -25,7 +22,7 @@ func (j *Judge) judgeBackOff() (end error) {
 	}
 	all := slices.Clone(j.retries)
 	for _, i := range j.faults.All() {
-		if i.Read != nil {
+		if i.Retries != nil {
 			all = append(all, j.retriesDuring(i))
 		}
 	}
@@ -43,6 +40,18 @@ func (j *Judge) judgeBackOff() (end error) {
 // NoteRetries adds the attempts that a workload has counted to those that are judged at the end.
 func (j *Judge) NoteRetries(r history.Retries) { j.retries = append(j.retries, r) }
 
+// WatchRetries watches the failed connections and the error responses on the links from now on.
+func (j *Judge) WatchRetries(ctx context.Context) *retries.Watch {
+	links := j.leases.Links()
+	return retries.StartWatch(ctx, func() (failures int) {
+		for _, l := range links {
+			c := l.Clients()
+			failures += int(c.Lost + c.FailedDials + c.Errors)
+		}
+		return failures
+	})
+}
+
 // retriesDuring returns the failed connections and the error responses during a fault. The links cannot count the clients,
 // so each connection and each of the service's goroutines stands for one.
 func (j *Judge) retriesDuring(i *lifecycle.Injection) history.Retries {
@@ -56,6 +65,7 @@ func (j *Judge) retriesDuring(i *lifecycle.Injection) history.Retries {
 	return history.Retries{
 		Fault:       i.Name,
 		Took:        end.At.Sub(o.Start.At),
+		Stalled:     i.Retries.Stalled(),
 		Clients:     max(minClients, o.Start.Connections, int(j.goroutines.callers.Load())),
 		Calls:       int(end.FailedCalls - o.Start.FailedCalls + end.Activity - o.Start.Activity),
 		Messages:    int(requests.Confirmed + requests.Deliveries.Count()),
@@ -84,12 +94,15 @@ func (j *Judge) RequireBackOffOfCalls(fault string, o retries.Outage) (end error
 	}
 	r := j.retriesOf(fault, o)
 	r.DependencyCalls = o.Retries
+	r.DoubtfulCalls = o.Doubtful
 	return j.requireBackOff(r)
 }
 
 // retriesOf returns the circumstances of the outage of a dependency.
 func (j *Judge) retriesOf(fault string, o retries.Outage) history.Retries {
-	return history.Retries{Fault: fault, Took: max(0, o.Latest.Sub(o.Began)-o.Held), Clients: o.Callers, Messages: int(j.countSetAside(o))}
+	return history.Retries{
+		Fault: fault, Took: max(0, o.Latest.Sub(o.Began)-o.Held), Stalled: o.Stalled, Clients: o.Callers, Messages: int(j.countSetAside(o)),
+	}
 }
 
 // countSetAside returns how often the service may have tried a message during an outage, and have continued with the next one.
@@ -114,10 +127,15 @@ func (j *Judge) countSetAside(o retries.Outage) int64 {
 func (j *Judge) requireBackOff(r history.Retries) (end error) {
 	j.t.Helper()
 	for _, rate := range check.Rates(r) {
-		if rate.Attempts >= minNoted {
+		if rate.Attempts >= check.MinLoop {
 			j.record.Note("%s: %d %s; the limit is %d", r.Fault, rate.Attempts, rate.Unit, rate.Limit)
 		}
 	}
 	j.sampler().AddRetries(r)
+	if check.MayHideStorm(r) {
+		j.NotChecked(check.RetriesBackOff.ID, r.Fault+": the pauses between the retries are no longer than the delays of this "+
+			"overloaded machine, so run fewer tests at a time")
+		return nil
+	}
 	return j.judgeSamples(check.RetriesBackOff)
 }

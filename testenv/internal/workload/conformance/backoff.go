@@ -17,8 +17,8 @@ const (
 	// extension is how long each further window lasts.
 	extension     = 2 * time.Second
 	maxExtensions = 30
-	// minLoop is the fewest requests that look like a loop.
-	minLoop = 16
+	// detour is how many times longer a client's request may take than a measured one, because it passes through a proxy.
+	detour = 4
 )
 
 // Last returns the step that keeps the latest fault active for d, and checks that the client backs off meanwhile.
@@ -54,19 +54,14 @@ type window struct {
 	extends bool
 }
 
-// mayHideStorm reports whether the client kept up with a broker that was too slow for a retry loop to exceed the limit.
-// The client's requests pass through a proxy, so they may take several times longer than the measured ones. Only a fast
-// broker rules out a loop: on an overloaded machine, even a loop may make just a few requests.
+// mayHideStorm reports whether the broker was too slow for a retry loop to exceed the limit. Only a fast broker clears a
+// suspect: on an overloaded machine, even a loop may make just a few requests.
 func (w window) mayHideStorm() bool {
-	const detour = 4
-	keepsUp := time.Duration(w.awaited)*detour*w.roundTrip >= w.Took
-	switch {
-	case check.IsStorm(w.Retries):
-		return false
-	case w.extends:
-		return keepsUp || detour*w.roundTrip > monitor.PromptResponse
+	if w.awaited >= check.MinLoop {
+		w.Stalled = time.Duration(w.awaited) * detour * w.roundTrip
 	}
-	return keepsUp && w.awaited >= minLoop
+	staysSuspect := w.extends && detour*w.roundTrip > monitor.PromptResponse && !check.IsStorm(w.Retries)
+	return staysSuspect || check.MayHideStorm(w.Retries)
 }
 
 // conclusive calls extend until a window shows whether the client backs off, and returns that window, or false if none does.
@@ -104,7 +99,7 @@ func (r *Run) meter(d time.Duration, failing func() int, extends bool) window {
 		var total, pings time.Duration
 		for ; ctx.Err() == nil; poll.Sleep(ctx, 100*time.Millisecond) {
 			sent := time.Now()
-			if extends || requests() >= minLoop/4 {
+			if extends || requests() >= check.MinLoop/4 {
 				r.driver.Ping(ctx)
 				total += time.Since(sent)
 				pings++
