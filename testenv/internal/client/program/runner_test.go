@@ -2,6 +2,7 @@ package program
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -34,8 +35,36 @@ func await(t *testing.T, holds func() bool) {
 }
 
 func TestEachWriteThatHasSucceededCountsAndNoOther(t *testing.T) {
+	requireExactOutput(t, `n=0; while :; do n=$((n+1)); echo $n; echo $n >>written; sleep 0.01; done`)
+}
+
+func TestNodeWaitsForItsOutputToo(t *testing.T) {
+	if _, err := exec.LookPath("node"); err != nil {
+		t.Skip("this machine has no node")
+	}
+	requireExactOutput(t, `node -e 'let n = 0; setInterval(() => { console.log(++n); fs.appendFileSync("written", n + "\n") }, 10)'`)
+}
+
+func TestNodeKeepsTheProgramsOwnOptions(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), `a "b"`)
+	require.NoError(t, os.Mkdir(dir, 0o700))
+	variables, err := withBlockingNode([]string{"NODE_OPTIONS=--title=first", "NODE_OPTIONS=--title=billing"}, dir)
+	require.NoError(t, err)
+	cmd := exec.CommandContext(t.Context(), "node", "-p", "process.title")
+	if cmd.Err != nil {
+		t.Skip("this machine has no node")
+	}
+	cmd.Env = withInherited(variables)
+	printed, err := cmd.CombinedOutput()
+	require.NoError(t, err, "%s", printed)
+	assert.Equal(t, "billing\n", string(printed))
+}
+
+// requireExactOutput holds and kills a script that prints numbers, and then appends each to the file "written".
+func requireExactOutput(t *testing.T, script string) {
+	t.Helper()
 	dir := t.TempDir()
-	r := runScript(t, dir, `n=0; while :; do n=$((n+1)); echo $n; echo $n >>written; sleep 0.01; done`)
+	r := runScript(t, dir, script)
 	take, err := r.Stdout.Follow()
 	require.NoError(t, err)
 	var read []string

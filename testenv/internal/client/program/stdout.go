@@ -108,6 +108,11 @@ func (p *stdoutPipe) hasBlockedWriter() bool {
 // launch is [Launch] for a process that writes to s. Both of its streams go to the log, line by line.
 func (s *Stdout) launch(c supervisor.Command, dir string, log io.Writer) (*Process, error) {
 	c.Stdout = filepath.Join(dir, "stdout")
+	variables, err := withBlockingNode(c.Env, dir)
+	if err != nil {
+		return nil, err
+	}
+	c.Env = variables
 	pipe, err := s.attach(c.Stdout, log)
 	if err != nil {
 		return nil, fmt.Errorf("make a named pipe: %w", err)
