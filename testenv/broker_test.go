@@ -79,6 +79,7 @@ type echoRuntime struct {
 	scheduler      *scheduler.Scheduler
 	machine        lease.Machine
 	placed, probed atomic.Int32
+	usesLinks      bool
 }
 
 func newEchoRuntime(t testing.TB) *echoRuntime {
@@ -102,7 +103,7 @@ func (r *echoRuntime) start(e *Env, spec string) *Broker { return r.startFor(e.h
 func (r *echoRuntime) startFor(h *holder, spec string) (b *Broker) {
 	b = &Broker{holder: h}
 	h.endIf(h.leases.StartIn(r.scheduler, r, r.machine, lease.Plan{
-		Name: "echo", Spec: spec, Concurrent: true,
+		Name: "echo", Spec: spec, Concurrent: true, UsesLinks: r.usesLinks,
 		Nodes: []broker.Node{{
 			Name: "kafka-1", Ports: []broker.Port{{Name: "client", Client: true}},
 			Launch: func(broker.Site) broker.Launch { return broker.Launch{JVM: []string{"-Xmx300m"}} },

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os/exec"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -78,6 +79,46 @@ func TestBrokerIsSharedUntilItIsHarmed(t *testing.T) {
 			require.Equal(t, test.reused, rt.placed.Load() == 1)
 		})
 	}
+}
+
+func TestClientThatIsLeftOpenIsToldFromANodeThatUsesTheLinks(t *testing.T) {
+	t.Parallel()
+	for name, isNode := range map[string]bool{"a node": true, "a client": false} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			rt := newEchoRuntime(t)
+			rt.usesLinks = true
+			for _, connects := range []bool{true, false} {
+				d, _ := scenario(t, func(tb testing.TB) {
+					e := withoutClient(tb, Case{Shares: true})
+					b := rt.start(e, "")
+					e.Inject(b.Cut()).Heal()
+					switch {
+					case connects && isNode:
+						connectAnotherProcess(t, b.nodes.Links()["kafka-1/client"].Address())
+					case connects:
+						connected(t, b, "kafka-1")
+					}
+					e.Recovers("the broker responds", time.Minute, responds(b))
+				})
+				d.RequireVerdict(t, "recovered")
+			}
+			require.Equal(t, isNode, rt.placed.Load() == 1)
+		})
+	}
+}
+
+// connectAnotherProcess keeps a connection to an echo server open until the test ends.
+func connectAnotherProcess(t *testing.T, address string) {
+	t.Helper()
+	const script = `exec 3<>"/dev/tcp/${0/://}" && echo ping >&3 && exec cat <&3`
+	cmd := exec.CommandContext(t.Context(), "bash", "-c", script, address)
+	echoed, err := cmd.StdoutPipe()
+	require.NoError(t, err)
+	require.NoError(t, cmd.Start())
+	t.Cleanup(func() { _ = cmd.Wait() }) // The end of the test's context kills it.
+	_, err = echoed.Read(make([]byte, 1))
+	require.NoError(t, err)
 }
 
 func TestFailedConcurrentCasesNeitherProbeNorRetireTheCluster(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
+	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/scope"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
@@ -101,11 +102,15 @@ func (l *Lease) discard() {
 // faults would hit those clients and wrongly count as effective.
 func (l *Lease) keepsClients() bool {
 	isDedicated := !l.set.o.Case.Shares && !l.set.o.Case.Concurrent
-	if l.shared || l.plan.UsesLinks || isDedicated {
+	if l.shared || isDedicated {
 		return false
 	}
 	_, err := poll.Until(context.Background(), poll.Options{Budget: l.Scaled(2 * time.Second)}, func(context.Context) error {
-		if _, open := l.whole.ConnectionCounts(); open > 0 {
+		_, open := l.whole.ConnectionCounts()
+		if l.plan.UsesLinks { // The nodes are other processes, and the test's programs have ended.
+			open = link.OpenFromThisProcess(l.whole.linkList()...)
+		}
+		if open > 0 {
 			return fmt.Errorf("%d connections are still open", open)
 		}
 		return nil

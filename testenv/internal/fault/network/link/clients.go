@@ -1,6 +1,10 @@
 package link
 
-import "sync/atomic"
+import (
+	"sync/atomic"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/transport"
+)
 
 // Clients holds the counters of client connections since Listen. It excludes the harness's own connections.
 type Clients struct {
@@ -134,3 +138,12 @@ func (l *Link) Counts() Counts {
 
 // Open returns the number of connections that neither side has ended.
 func (l *Link) Open() int { return l.eachOpen(func(*session) bool { return true }) }
+
+// OpenFromThisProcess is like the sum of [Link.Open], for the connections that clients in this process have opened.
+func OpenFromThisProcess(links ...*Link) (open int) {
+	local := transport.LocalAddresses()
+	for _, l := range links {
+		open += l.eachOpen(func(s *session) bool { return s.clients == &l.clients && local[s.client.RemoteAddr().String()] })
+	}
+	return open
+}
