@@ -10,10 +10,12 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/kafka/frames"
+	"github.com/brokerfault/brokerfault/testenv/internal/broker/kafka/reference"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/lease"
 )
 
@@ -128,6 +130,43 @@ func TestFreshKafkaAssignsAProducerIDAtTheFirstRequest(t *testing.T) {
 	e.Check("the first request succeeds", k.control.AssignsProducerIDs)
 	e.Inject(k.Pause()).Heal() // a verdict needs a fault
 	e.Recovers("later requests succeed", 20*time.Second, k.control.AssignsProducerIDs)
+}
+
+func TestMemberOfAStreamsGroupIsDescribedAndEvicted(t *testing.T) {
+	tier.Harness(t)
+	t.Parallel()
+	e := withoutClient(t, Case{NoFault: true, Concurrent: true})
+	k := e.StartKafka(KafkaSpec{Version: "4.4.0"})
+	topic, group := e.UniqueName("orders"), e.UniqueName("totals")
+	require.NoError(t, k.CreateTopic(e.Context(), topic, 2))
+	client, err := kgo.NewClient(kgo.SeedBrokers(k.Addresses()...), kgo.MaxVersions(nil))
+	require.NoError(t, err)
+	e.CloseAtEnd("the member", client.Close)
+	join := &kmsg.StreamsGroupHeartbeatRequest{
+		Group: group, MemberID: "first", ProcessID: new("process"), RebalanceTimeoutMillis: 10_000,
+		ActiveTasks: []kmsg.TaskIDs{}, StandbyTasks: []kmsg.TaskIDs{}, WarmupTasks: []kmsg.TaskIDs{},
+		Topology: &kmsg.StreamsGroupHeartbeatRequestTopology{
+			Subtopologies: []kmsg.StreamsGroupHeartbeatRequestTopologySubtopology{{SubtopologyID: "0", SourceTopics: []string{topic}}},
+		},
+	}
+	var g reference.Group
+	e.Within("the member has both partitions", 30*time.Second, func(ctx context.Context) error {
+		if _, err := join.RequestWith(ctx, client.Broker(1)); err != nil {
+			return err
+		}
+		if g, err = k.control.Describe(ctx, group); err != nil || g.Owned == 2 {
+			return err
+		}
+		return fmt.Errorf("the group is %+v", g)
+	})
+	require.Equal(t, reference.Group{
+		Members: []string{"first"}, Topics: []string{topic}, Clients: 1, Stable: true, ServerSide: true, Streams: true, Owned: 2,
+	}, g)
+
+	require.NoError(t, k.control.Reference.Evict(e.Context(), group, g, "first"))
+	g, err = k.control.Describe(e.Context(), group)
+	require.NoError(t, err)
+	require.Empty(t, g.Members)
 }
 
 func TestChangeOfATopicSucceedsIfItIsForwardedTwice(t *testing.T) {

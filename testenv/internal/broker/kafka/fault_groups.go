@@ -148,7 +148,7 @@ func (c *Cluster) EvictMembers(group string) fault.Steps {
 		Apply: func(ctx context.Context) error {
 			g, err := c.Describe(ctx, group)
 			evicted = g.Members
-			if err == nil && (len(evicted) == 0 || g.Share) {
+			if err == nil && (len(evicted) == 0 || g.Share || g.Streams) {
 				return c.requireConsumerGroup(ctx, group)
 			}
 			for _, id := range evicted {

@@ -112,7 +112,7 @@ func (t *kafkaTopic) Nodes() (all, storing *testenv.Broker) {
 
 func (t *kafkaTopic) Disturbances(ctx context.Context) (all []Disturbance) {
 	g, err := t.store.Client.Describe(ctx, t.Group)
-	if err != nil || g.Clients == 0 || g.Share {
+	if err != nil || g.Clients == 0 || g.Share || g.Streams {
 		return nil
 	}
 	// In a group of KIP-848, only a member that loses a partition rebalances.

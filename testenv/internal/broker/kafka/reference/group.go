@@ -107,8 +107,8 @@ type Group struct {
 	Stable bool
 	// ServerSide means that the broker assigns the partitions (KIP-848). The fields below are set only then.
 	ServerSide bool
-	// Share says that it is a share group (KIP-932), which is ServerSide too.
-	Share bool
+	// Share says that it is a share group (KIP-932), and Streams that it is a streams group (KIP-1071). Both are ServerSide too.
+	Share, Streams bool
 	// Owned is the number of partitions assigned to members other than the harness's, except partitions that are being
 	// revoked.
 	Owned int
@@ -141,11 +141,15 @@ func (c *Client) Describe(ctx context.Context, group string) (g Group, err error
 		g = c.describeServerSide(ctx, shareGroupDescribe, group)
 		g.Share = g.ServerSide
 	}
+	if err == nil && !classic && !g.ServerSide {
+		g = c.describeServerSide(ctx, streamsGroupDescribe, group)
+		g.Streams = g.ServerSide
+	}
 	return g, err
 }
 
 // Old releases of kmsg lack the types of these requests.
-const consumerGroupDescribe, shareGroupDescribe, describeShareGroupOffsets = 69, 77, 90
+const consumerGroupDescribe, shareGroupDescribe, streamsGroupDescribe, describeShareGroupOffsets = 69, 77, 89, 90
 
 // askByName sends a request to a group's coordinator once. It copies fields into the request and out of the response by
 // name, through JSON.
@@ -194,18 +198,22 @@ func (c *Client) ShareStarts(ctx context.Context, group, topic string, partition
 	return offsets, cmp.Or(err, kerr.ErrorForCode(code))
 }
 
-// describeServerSide describes a group of KIP-848 or a share group, whose messages name some fields differently.
+// describeServerSide describes a group of KIP-848, a share group or a streams group, whose messages name some fields differently.
 func (c *Client) describeServerSide(ctx context.Context, key int16, group string) (g Group) {
 	var response struct {
 		Groups []struct {
 			State, GroupState string
-			Members           []struct {
+			Topology          struct {
+				Subtopologies []struct{ SourceTopics []string }
+			}
+			Members []struct {
 				MemberID, ClientID string
 				Assignment         struct {
 					TopicPartitions []struct {
 						Topic      string
 						Partitions []int32
 					}
+					ActiveTasks []struct{ Partitions []int32 }
 				}
 				SubscribedTopics, SubscribedTopicNames []string
 			}
@@ -223,6 +231,12 @@ func (c *Client) describeServerSide(ctx context.Context, key int16, group string
 		}
 		g.Clients++
 		g.Topics = slices.Concat(g.Topics, m.SubscribedTopics, m.SubscribedTopicNames)
+		for _, part := range described.Topology.Subtopologies {
+			g.Topics = append(g.Topics, part.SourceTopics...)
+		}
+		for _, tasks := range m.Assignment.ActiveTasks {
+			g.Owned += len(tasks.Partitions)
+		}
 		for _, assigned := range m.Assignment.TopicPartitions {
 			g.Owned += len(assigned.Partitions)
 			if !slices.Contains(g.Topics, assigned.Topic) { // The member has subscribed to a regular expression.
@@ -272,10 +286,13 @@ func (c *Client) Evict(ctx context.Context, group string, g Group, member string
 	if !g.ServerSide {
 		return c.Remove(ctx, group, member)
 	}
-	const consumerGroupHeartbeat, shareGroupHeartbeat, leavingEpoch = 68, 76, -1
+	const consumerGroupHeartbeat, shareGroupHeartbeat, streamsGroupHeartbeat, leavingEpoch = 68, 76, 88, -1
 	key := int16(consumerGroupHeartbeat)
-	if g.Share {
+	switch {
+	case g.Share:
 		key = shareGroupHeartbeat
+	case g.Streams:
+		key = streamsGroupHeartbeat
 	}
 	request := map[string]any{"Group": group, "GroupID": group, "MemberID": member, "MemberEpoch": leavingEpoch}
 	var response struct{ ErrorCode int16 }
