@@ -264,6 +264,7 @@ func (r remote) goCommand(args ...string) string {
 func TestActionGatesPullRequestsWithTheTeamsOwnTests(t *testing.T) {
 	service, library := ordersRepository(t)
 	installs(t, realFaultgate(t))
+	t.Setenv(runsOnce, "1")
 	// Dependabot and Renovate run go get and go mod tidy in the service's module, and leave the tests module as it is.
 	bump := func(query string) func() {
 		return func() {

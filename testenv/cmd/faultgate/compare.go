@@ -26,6 +26,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/report/junitxml"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/report/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/report/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/run/selection"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/run/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/workspace"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/settings"
@@ -46,6 +47,13 @@ type compare struct {
 	within      time.Duration
 	episodes    suite.Episodes
 }
+
+// These list and run the tests of a comparison. Tests of the selection and of the decision replace them.
+var (
+	listHead      = selection.Query.Matching
+	listBase      = suite.Suite.ListIn
+	runComparison = (*comparison.Plan).Run
+)
 
 func newCompare() *cobra.Command {
 	var p compare
@@ -144,9 +152,10 @@ func (p *compare) run(c *cobra.Command, goTestFlags []string) error {
 			query := p.query(c, s)
 			query.Search = search
 			query.Search.SkipsUncompiled = true
-			found, err := query.Matching(c.Context(), preferred...)
+			found, err := listHead(query, c.Context(), preferred...)
 			return found.Cases, found.Listing, err
 		},
+		ListBase: listBase,
 		Announce: func(k gate.Known) { _, _ = fmt.Fprint(s.Stderr, render.KnownText(k)) },
 		Note:     func(text string) { at.note(c, text) },
 	}
@@ -325,7 +334,7 @@ func (p *compare) runPlan(ctx context.Context, plan *comparison.Plan) (*gate.Com
 		}
 		plan.Base.Cache = filepath.Join(in.Cache, "verdicts")
 	}
-	return plan.Run(ctx)
+	return runComparison(plan, ctx)
 }
 
 // isRequired reports whether a time-limited decision requires a case. A user's ordinary tests are required, and

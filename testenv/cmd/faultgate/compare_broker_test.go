@@ -92,6 +92,7 @@ func brokerCases(t *testing.T) {
 	t.Helper()
 	tier.Harness(t)
 	cases(t)
+	runOnce(t)
 	require.NoError(t, os.WriteFile("x_test.go", []byte(breaksOnFour), 0o600))
 	newRuntime = func(context.Context, auto.Choice) (runtime.Runtime, error) { return repository{}, nil }
 	t.Cleanup(func() { newRuntime = auto.New })
@@ -166,7 +167,9 @@ func TestWrongBrokersAreRejectedBeforeAnythingIsBuilt(t *testing.T) {
 
 // An upgrade may break on one version of a broker only.
 func TestCompareJudgesOnTheBrokerThatIsNamed(t *testing.T) {
+	runOnce(t)
 	cases(t)
+	listedAs(t, healing)
 	onFour := strings.Replace(healsAtTwo, `client.Version < "v1.2.0"`,
 		`client.Version < "v1.2.0" && os.Getenv("BROKERFAULT_KAFKA") == "4.4.0"`, 1)
 	require.NoError(t, os.WriteFile("x_test.go", []byte(onFour), 0o600))

@@ -30,6 +30,8 @@ func ShareVariables() bool {
 `
 
 func TestOwnTestsRunWithTheGoLinesOfEachSide(t *testing.T) {
+	runOnce(t)
+	listedAs(t, onlyB)
 	s := newOwnService(t, "brokertests")
 	t.Setenv("GOWORK", "off")
 	writeFiles(t, map[string]string{

@@ -16,6 +16,11 @@ func TestOwnGateBlocksTheUpgradeThatTheAuditWarnsOf(t *testing.T) {
 	alwaysPasses := strings.NewReplacer(clientModule, pulsar, `client.Version < "v1.2.0"`, "false").Replace(healsAtTwo)
 	module(t, alwaysPasses)
 	proxy(t)
+	scripted(t, func(s side) []scriptedTest {
+		passes := healing(s)[0]
+		passes.attrs = append(passes.attrs, "client", pulsar)
+		return []scriptedTest{passes}
+	})
 	t.Setenv("GONOSUMDB", pulsar)
 	t.Setenv("GOFLAGS", "-modcacherw")
 	for file, version := range map[string]string{"go.mod": "v0.19.0", "new.mod": "v0.21.0"} {

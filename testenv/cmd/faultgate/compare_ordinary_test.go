@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"encoding/xml"
 	"os"
 	"strings"
 	"testing"
@@ -10,36 +11,36 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate/comparison"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/report/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/run/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 )
 
 // ordinarySource has tests without a case. Like many tests, the first cannot run twice in one process.
-const ordinarySource = `package PKG
+const ordinarySource = `package unit
 
 import ("flag"; "testing"; "example.com/svc/bus")
 
 func TestStores(t *testing.T) {
 	flag.Bool("registered", false, "")
-	// first
 	if bus.Loses() {
 		t.Fatal("an order was lost")
 	}
-	// last
 }
 
 func TestRows(t *testing.T) {
-	t.Run("small", func(t *testing.T) { /* small */ })
-	t.Run("large", func(t *testing.T) { /* large */ })
+	t.Run("small", func(t *testing.T) {})
+	t.Run("large", func(t *testing.T) {})
 }
 `
 
-// newServiceWithOrdinaryTests is like newOwnService, with the passing case a/orders, and ordinary tests in a directory.
-func newServiceWithOrdinaryTests(t *testing.T, dir string) ownService {
+// newServiceWithOrdinaryTests is like newOwnService, with the passing case a/orders, and ordinary tests in the directory unit.
+func newServiceWithOrdinaryTests(t *testing.T) ownService {
 	t.Helper()
 	s := newOwnService(t, "brokertests")
 	s.git("rm", "-qr", "brokertests/b")
-	writeFiles(t, map[string]string{dir + "/y_test.go": strings.Replace(ordinarySource, "PKG", dir, 1)})
+	writeFiles(t, map[string]string{"unit/y_test.go": ordinarySource})
 	s.commitAll()
 	return s
 }
@@ -53,59 +54,130 @@ func (s ownService) addDriver() {
 }
 
 func TestOwnGateJudgesAnOrdinaryTestLikeACase(t *testing.T) {
-	s := newServiceWithOrdinaryTests(t, "a")
-	s.git("tag", "start")
 	const allow, block, undecided = results.ExitOK, results.ExitFailed, results.ExitEnvironment
-	type steps = []func()
-	editCode := s.replace("../bus/bus.go", "package bus", "package bus // edited")
-	breakCode := s.replace("../bus/bus.go", "broken = false", "broken = true")
-	edit := func(oldNew ...string) func() { return s.replace("a/y_test.go", oldNew...) }
-	failsOnce := `if os.Getenv("BROKERFAULT_LIST") == "" && os.Mkdir("` + t.TempDir() + `/once", 0o700) == nil { t.Error() }`
-	noBroker := `if os.Getenv("BROKERFAULT_LIST") == "1" { t.Skip() }; t.Attr("verdict", "environment"); t.Fatal("no Java")`
+	editCode := func(p *comparison.Plan) { p.Head.Code = "branch" }
+	editTest := func(p *comparison.Plan) { p.OnlyTests = true }
+	bump := func(p *comparison.Plan) {
+		p.Head.Dependencies = []suite.ModuleVersion{{Module: retryModule, Version: "v1.1.0"}}
+	}
+	// differences has the tests that do not just pass, by their names. The result "absent" removes a test.
+	type differences = map[string]scriptedTest
+	stores := func(st scriptedTest) differences { return differences{"TestStores": st} }
+	red, absent := scriptedTest{result: "fail", errorAt: "y_test.go:8"}, scriptedTest{result: "absent"}
+	redRow := func(row string) differences { return differences{"TestRows": {result: "fail"}, "TestRows/" + row: red} }
+	exits := stores(scriptedTest{result: "exit"})
+	noBroker := stores(scriptedTest{result: "fail", attrs: []string{"verdict", "environment"}})
 	for _, tt := range []struct {
 		name       string
-		base, head steps
+		change     func(*comparison.Plan)
+		base, head differences
 		code       int
 		// says is the result of a test.
 		says string
 	}{
-		{"harmless", nil, steps{editCode}, allow, "holds a/TestStores"},
-		{"turned red", nil, steps{breakCode}, block, "regressed a/TestStores"},
-		{"turned red by a bump", nil, steps{s.edit("..", "-require=example.com/retry@v1.1.0")}, block, "regressed a/TestStores"},
-		{"panics", nil, steps{editCode, edit("// last", `panic("boom")`)}, block, "regressed a/TestStores"},
-		{"red on both sides", steps{breakCode}, steps{editCode}, allow, "failing on both sides a/TestStores"},
-		{"red in another line", steps{edit("// last", "t.Fatal()")}, steps{breakCode}, undecided, "environment a/TestStores"},
-		{"another red row", steps{edit("/* small */", "t.Error()")}, steps{edit("/* large */", "t.Error()")},
-			block, "regressed a/TestRows"},
-		{"no broker", steps{edit("// first", noBroker, `"flag"`, `"flag"; "os"`)}, steps{editCode}, undecided, "environment a/TestStores"},
-		{"new and red", nil, steps{edit("TestRows(t *testing.T) {", "TestNew(t *testing.T) { t.Fail()")},
-			undecided, "failing without a base a/TestNew"},
-		{"flaky", nil, steps{editCode, edit("// last", failsOnce, `"flag"`, `"flag"; "os"`)}, allow, "seen once a/TestStores"},
-		{"removed", nil, steps{breakCode, edit("TestStores", "stores")}, undecided, "removed a/TestStores"},
-		{"removed alone", nil, steps{edit("TestStores", "stores")}, allow, "removed a/TestStores"},
-		{"skipped", nil, steps{breakCode, edit("// first", "t.Skip()")}, undecided, "skipped a/TestStores"},
-		{"a row skipped", nil, steps{editCode, edit("/* large */", "t.Skip()")}, undecided, "check skipped a/TestRows"},
+		{"harmless", editCode, nil, nil, allow, "holds a/TestStores"},
+		{"turned red", editCode, nil, stores(red), block, "regressed a/TestStores"},
+		{"turned red by a bump", bump, nil, stores(red), block, "regressed a/TestStores"},
+		{"exits", editCode, nil, exits, block, "regressed a/TestStores"},
+		{"exits on both sides", editCode, exits, exits, allow, "failing on both sides a/TestStores"},
+		{"exits on the base", editCode, exits, nil, allow, "holds a/TestStores"},
+		{"exits where the base is red", editCode, stores(red), exits, undecided, "environment a/TestStores"},
+		{"red on both sides", editCode, stores(red), stores(red), allow, "failing on both sides a/TestStores"},
+		{"red in another line", editCode, stores(scriptedTest{result: "fail", errorAt: "y_test.go:10"}), stores(red),
+			undecided, "environment a/TestStores"},
+		{"another red row", editTest, redRow("small"), redRow("large"), block, "regressed a/TestRows"},
+		{"no broker", editCode, noBroker, noBroker, undecided, "environment a/TestStores"},
+		{"new and red", editTest, stores(absent), stores(red), undecided, "failing without a base a/TestStores"},
+		{"flaky", editCode, nil, stores(red), allow, "seen once a/TestStores"},
+		{"removed", editCode, nil, stores(absent), undecided, "removed a/TestStores"},
+		{"removed alone", editTest, nil, stores(absent), allow, "removed a/TestStores"},
+		{"skipped", editCode, nil, stores(scriptedTest{result: "skip"}), undecided, "skipped a/TestStores"},
+		{"a row skipped", editCode, nil, differences{"TestRows/large": {result: "skip"}}, undecided, "check skipped a/TestRows"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			s.git("reset", "-q", "--hard", "start")
-			for _, side := range []steps{tt.base, tt.head} {
-				for _, step := range side {
-					step()
+			runsOnHead := 0
+			result := script(func(side side) []scriptedTest {
+				different := tt.head
+				if side.isBase {
+					different = tt.base
 				}
-				s.commitAll()
-			}
-			result := decision(t, tt.code, "-own", "-within=10m", "-base", "HEAD~")
-			said := seq.Map(result.Changes, func(ch gate.Change) string { return string(ch.Label()) + " " + ch.Case })
-			for _, o := range result.LeftOut {
-				said = append(said, string(o.Why)+" "+o.Case)
-			}
-			assert.Contains(t, said, tt.says)
+				if !side.isBase && side.runs == "a/TestStores" {
+					runsOnHead++
+				}
+				if tt.name == "flaky" && runsOnHead > 1 {
+					different = nil
+				}
+				tests := orders(testsModule, "a", "TestOrders", false)
+				for _, name := range []string{"TestStores", "TestRows", "TestRows/small", "TestRows/large"} {
+					st := different[name]
+					st.module = testsModule
+					st.dir = "a"
+					st.name = name
+					tests = append(tests, st)
+				}
+				return seq.Filter(tests, func(st scriptedTest) bool { return st.result != absent.result })
+			}).decide(t, tt.change)
+			assert.Equal(t, tt.code, result.ExitCode(), result.Closing())
+			assert.Contains(t, resultsOf(result), tt.says)
 		})
 	}
 }
 
+// resultsOf returns "RESULT TEST" for each test that a comparison has run or left out.
+func resultsOf(result *gate.Comparison) []string {
+	said := seq.Map(result.Changes, func(ch gate.Change) string { return string(ch.Label()) + " " + ch.Case })
+	for _, o := range result.LeftOut {
+		said = append(said, string(o.Why)+" "+o.Case)
+	}
+	return said
+}
+
+// unrulySource has tests that end their process if the bus loses messages, and tests with awkward output.
+const unrulySource = `package unit
+
+import ("fmt"; "log"; "strings"; "testing"; "example.com/svc/bus")
+
+func TestLoad(*testing.T) {
+	if bus.Loses() {
+		log.Fatal("no config\x00\xff")
+	}
+}
+
+func TestLoud(*testing.T) { fmt.Print(strings.Repeat("x", 1<<20)) }
+`
+
+func TestWholeComparisonIsNotStoppedByOneOfTheOwnTests(t *testing.T) {
+	s := newOwnService(t, ".")
+	s.git("rm", "-qr", "b")
+	const initializer = "package a\n\nimport (\"log\"; \"testing\"; \"example.com/svc/bus\")\n\n" +
+		"func init() { if bus.Loses() { log.Fatal(\"no license\") } }\n\nfunc TestPlain(*testing.T) {}\n"
+	const compiles, doesNot = "package p\n\nimport \"testing\"\n\nfunc TestP(*testing.T) {}\n", "\nvar _ = missing\n"
+	writeFiles(t, map[string]string{
+		"unit/x_test.go": unrulySource, "unit/y_test.go": ordinarySource,
+		"a/init_test.go": initializer, "broken/x_test.go": compiles,
+	})
+	s.commitAll()
+	s.replace("bus/bus.go", "broken = false", "broken = true")()
+	writeFiles(t, map[string]string{"broken/x_test.go": compiles + doesNot})
+	dir := t.TempDir()
+	result := decision(t, results.ExitFailed, "-own", "-quick", "-base", "HEAD", "-html", dir+"/out.html", "-junit", dir+"/out.xml")
+	assert.Subset(t, resultsOf(result.Comparison), []string{
+		"regressed unit/TestLoad", "regressed unit/TestStores", "regressed a/TestPlain", "holds unit/TestLoud", "holds unit/TestRows",
+	})
+	// The other regressions have ended the repeats of the case.
+	orders := seq.Find(result.Changes, func(ch gate.Change) bool { return ch.Case == "a/orders" })
+	assert.True(t, orders.Base.Holds() && orders.Head.Fails(), "%+v", orders)
+	assert.Empty(t, result.Other)
+	assert.Len(t, result.Uncompiled, 1)
+	for _, want := range []string{"an order was lost", "no config", "no license"} {
+		assert.Contains(t, filesOf(t, dir)[dir+"/out.html"], want)
+	}
+	assert.NoError(t, xml.Unmarshal([]byte(filesOf(t, dir)[dir+"/out.xml"]), new(struct{})))
+}
+
 func TestModuleWithOnlyOrdinaryTestsHasTheirVerdict(t *testing.T) {
-	s := newServiceWithOrdinaryTests(t, "unit")
+	runOnce(t)
+	s := newServiceWithOrdinaryTests(t)
 	s.git("rm", "-qr", "brokertests/a")
 	s.addDriver()
 	s.commitAll()
@@ -119,14 +191,15 @@ func TestModuleWithOnlyOrdinaryTestsHasTheirVerdict(t *testing.T) {
 	s.reset()
 	s.replace("../bus/bus.go", "broken = false", "broken = true")()
 	out, _ = says(t, results.ExitFailed, "run", "-own", "-case", "TestStores")
-	assert.Contains(t, out, "unit/TestStores: assertion failed: y_test.go:9")
+	assert.Contains(t, out, "unit/TestStores: assertion failed: y_test.go:8")
 	assert.Contains(t, out, "an order was lost")
 	out, _ = says(t, results.ExitFailed, "compare", "-own", "-base", "HEAD")
 	assert.Contains(t, out, "an order was lost")
 }
 
 func TestOwnGateRunsTheTestsOfEveryPackage(t *testing.T) {
-	s := newServiceWithOrdinaryTests(t, "unit")
+	runOnce(t)
+	s := newServiceWithOrdinaryTests(t)
 	const example = "package unit\n\nimport \"fmt\"\n\nfunc Example() {\n\tfmt.Print(1)\n\t// Output: 1\n}\n\nfunc Example_notRun() {}\n"
 	writeFiles(t, map[string]string{"unit/example_test.go": example})
 	s.replace("a/x_test.go", `t.Run("small"`, `t.Run("beside", func(*testing.T) {}); t.Run("small"`)()
@@ -174,6 +247,7 @@ func TestSink(t *testing.T) {
 `
 
 func TestProgramIsBuiltFromTheSourcesAndVersionsOfEachSide(t *testing.T) {
+	runOnce(t)
 	s := newOwnService(t, "brokertests")
 	s.git("rm", "-qr", "brokertests/a", "brokertests/b")
 	writeFiles(t, map[string]string{

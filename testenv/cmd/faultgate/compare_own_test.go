@@ -3,6 +3,7 @@ package main
 import (
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 
@@ -11,6 +12,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/report/results"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 )
 
 const retryModule, unusedModule = "example.com/retry", "example.com/unused"
@@ -38,14 +40,12 @@ func TestOrders(t *testing.T) {
 }
 
 func run(t *testing.T, loses bool) {
-	// unnamed
 	t.Attr("case", "PKG/orders")
 	t.Attr("client", "example.com/client")
 	t.Attr("client_version", client.Version)
 	if os.Getenv("BROKERFAULT_LIST") == "1" {
 		t.Skip("only lists")
 	}
-	// named
 	if loses {
 		t.Attr("verdict", "not recovered")
 		t.Attr("reason", "lost")
@@ -54,6 +54,19 @@ func run(t *testing.T, loses bool) {
 	t.Attr("verdict", "recovered")
 }
 `
+
+const serviceModule, testsModule = "example.com/svc", "example.com/svc/tests"
+
+// orders is like ordersSource in a directory of a module.
+func orders(module, dir, function string, loses bool) []scriptedTest {
+	name := dir + "/orders"
+	return []scriptedTest{
+		scriptedCase(module, dir, function+"/small", name, false), scriptedCase(module, dir, function+"/large", name, loses),
+	}
+}
+
+// onlyB lists the case that needs the bus to work, in the tests module.
+func onlyB(side) []scriptedTest { return orders(testsModule, "b", "TestOrders", false) }
 
 // ownService is a repository with the cases a/orders, which always passes, and b/orders, which needs the bus to work.
 type ownService struct {
@@ -124,44 +137,55 @@ func (s ownService) replace(file string, oldNew ...string) func() {
 func TestOwnGateAccountsForEveryCaseOfTheBase(t *testing.T) {
 	s := newOwnService(t, ".")
 	const allow, block, undecided = results.ExitOK, results.ExitFailed, results.ExitEnvironment
+	type steps = []func()
 	bump := func(module string) func() { return func() { s.goCommand("get", module+"@v1.1.0") } }
-	editTest := func(oldNew ...string) func() { return s.replace("b/x_test.go", oldNew...) }
-	breakCode := s.replace("bus/bus.go", "broken = false", "broken = true")
-	skipUnnamed := editTest("// unnamed", "t.Skip()")
-	skipNamed := editTest("// named", "t.Skip()")
-	rename := editTest("TestOrders", "TestPayments")
+	editCode := s.replace("bus/bus.go", "broken = false", "broken = true")
+	editTest := s.replace("b/x_test.go", "package b", "package b // edited")
 	remove := func() { s.git("rm", "-qr", "b") }
-	skipNewClient := func() {
-		editTest("// unnamed", `if client.Version != "v1.0.0" { t.Skip() }`)()
-		s.git("commit", "-qam", "skip other releases")
-	}
+
+	passing, failing := orders(serviceModule, "b", "TestOrders", false), orders(serviceModule, "b", "TestOrders", true)
+	unnamed := []scriptedTest{{module: serviceModule, dir: "b", name: "TestOrders", result: "skip"}}
+	renamed := orders(serviceModule, "b", "TestPayments", true)
+	accepted := slices.Clone(renamed)
+	accepted[1].result = "skip"
+	moved := slices.Clone(renamed)
+	moved[0].dir = "c"
+	moved[1].dir = "c"
 	for _, test := range []struct {
 		name  string
-		steps []func()
+		steps steps
+		// head has the tests of b/orders on the head.
+		head  []scriptedTest
 		flags string
 		code  int
 		why   gate.Gap
 	}{
-		{"broken and skipped unnamed", []func(){breakCode, skipUnnamed}, "", undecided, gate.Removed},
-		{"bumped and skipped unnamed", []func(){bump(clientModule), skipUnnamed}, "-within=10m", undecided, gate.Removed},
-		{"bumped and deleted", []func(){bump(clientModule), remove}, "", undecided, gate.Removed},
-		{"renamed and skipped", []func(){breakCode, rename, skipNamed}, "-quick", undecided, gate.Skipped},
-		{"renamed and accepted", []func(){breakCode, rename, editTest("t.Fatal(", "t.Skip(")}, "", block, ""},
-		{"one test deleted", []func(){breakCode, editTest(`t.Run("large"`, `// t.Run("large"`)}, "-quick", undecided, gate.Removed},
-		{"moved", []func(){breakCode, rename, func() { s.git("mv", "b", "c") }}, "-within=10m", block, ""},
-		{"a module of the service", []func(){bump(retryModule)}, "", block, ""},
-		{"deleted alone", []func(){remove}, "", allow, gate.Removed},
-		{"deleted beside any bump", []func(){remove, bump(unusedModule)}, "", undecided, gate.Removed},
-		{"deleted and ignored", []func(){breakCode, remove}, "-ignore=b/orders", allow, gate.Removed},
-		{"not selected", []func(){breakCode}, "-case=a/orders$|c", allow, gate.NotSelected},
-		// This one changes the base, so it comes last.
-		{"skipped by its version", []func(){skipNewClient, bump(clientModule)}, "", undecided, gate.Removed},
+		{"broken and skipped unnamed", steps{editCode, editTest}, unnamed, "", undecided, gate.Removed},
+		{"bumped and skipped unnamed", steps{bump(clientModule), editTest}, unnamed, "-within=10m", undecided, gate.Removed},
+		{"bumped and deleted", steps{bump(clientModule), remove}, nil, "", undecided, gate.Removed},
+		{"renamed and skipped", steps{editCode, editTest}, seq.Map(renamed, scriptedTest.skipped), "-quick", undecided, gate.Skipped},
+		{"renamed and accepted", steps{editCode, editTest}, accepted, "", block, ""},
+		{"one test deleted", steps{editCode, editTest}, passing[:1], "-quick", undecided, gate.Removed},
+		{"moved", steps{editCode, func() { s.git("mv", "b", "c") }}, moved, "-within=10m", block, ""},
+		{"a module of the service", steps{bump(retryModule)}, failing, "", block, ""},
+		{"deleted alone", steps{remove}, nil, "", allow, gate.Removed},
+		{"deleted beside any bump", steps{remove, bump(unusedModule)}, nil, "", undecided, gate.Removed},
+		{"deleted and ignored", steps{editCode, remove}, nil, "-ignore=b/orders", allow, gate.Removed},
+		{"not selected", steps{editCode}, failing, "-case=a/orders$|c", allow, gate.NotSelected},
+		{"skipped by its version", steps{bump(clientModule)}, unnamed, "", undecided, gate.Removed},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			s.reset()
 			for _, step := range test.steps {
 				step()
 			}
+			scripted(t, func(side side) []scriptedTest {
+				a := orders(serviceModule, "a", "TestOrders", false)
+				if side.isBase && !side.has(clientModule, "v1.1.0") {
+					return append(a, passing...)
+				}
+				return append(a, test.head...)
+			})
 			result := decision(t, test.code, strings.Fields("-own -base HEAD "+test.flags)...)
 			if test.why != "" {
 				require.NotEmpty(t, result.LeftOut)
@@ -175,6 +199,13 @@ func TestOwnGateAccountsForEveryCaseOfTheBase(t *testing.T) {
 func TestRemovedCaseIsInEveryFormat(t *testing.T) {
 	s := newOwnService(t, ".")
 	s.git("rm", "-qr", "b")
+	scripted(t, func(side side) []scriptedTest {
+		a := orders(serviceModule, "a", "TestOrders", false)
+		if side.isBase {
+			return append(a, orders(serviceModule, "b", "TestOrders", false)...)
+		}
+		return a
+	})
 	s.replace("bus/bus.go", "broken = false", "broken = true")()
 	dir := t.TempDir()
 	out, _ := says(t, results.ExitEnvironment, "compare", "-own", "-base", "HEAD", "-within", "10m",
@@ -206,6 +237,7 @@ func requireNoteInEveryFormat(t *testing.T, note string) {
 }
 
 func TestModuleThatIsNotTestedAsShippedIsInEveryFormat(t *testing.T) {
+	runOnce(t)
 	s := newOwnService(t, "brokertests")
 	publish(t, retryModule, "v1.3.0", "", map[string]string{"retry.go": "package retry\n\nconst Version, Added = \"v1.3.0\", 1\n"})
 	writeFiles(t, map[string]string{"a/y_test.go": "package a\n\nimport \"example.com/retry\"\n\nconst _ = retry.Added\n"})
@@ -231,6 +263,8 @@ func TestRemovalOfEverySelectedCaseIsNotReportedAsATypo(t *testing.T) {
 }
 
 func TestOwnTestsRunForEveryChangeOfAModule(t *testing.T) {
+	runOnce(t)
+	listedAs(t, onlyB)
 	s := newOwnService(t, "brokertests")
 	writeFiles(t, map[string]string{"../README.md": "edited"})
 	out, words := says(t, results.ExitOK, "compare", "-own", "-base", "HEAD")
@@ -261,6 +295,7 @@ func TestOwnTestsRunForEveryChangeOfAModule(t *testing.T) {
 }
 
 func TestRevisionAsTheHeadIsComparedByItsCode(t *testing.T) {
+	runOnce(t)
 	s := newOwnService(t, ".")
 	s.replace("bus/bus.go", "broken = false", "broken = true")()
 	s.commitAll()

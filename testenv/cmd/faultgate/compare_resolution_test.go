@@ -43,6 +43,8 @@ func (s ownService) edit(dir, flags string) func() {
 }
 
 func TestOwnTestsResolveModulesAsEachSideOfTheServiceDoes(t *testing.T) {
+	runOnce(t)
+	listedAs(t, onlyB)
 	s := newServiceWithLibraries(t)
 	start := strings.TrimSpace(s.git("rev-parse", "HEAD"))
 	work := func(text string) func() {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"os"
 	"os/exec"
@@ -15,13 +16,13 @@ import (
 
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate/comparison"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/report/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/run/suite"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/run/trackrecord"
 )
 
-// healsAtTwo is a case that recovers with v1.2.0 and newer, as it declares. Older versions lose data, or stall if STALL
-// is set.
+// healsAtTwo is a case that recovers with v1.2.0 and newer, as it declares. Older versions lose data.
 const healsAtTwo = `package cases
 
 import (
@@ -46,15 +47,18 @@ func TestCase(t *testing.T) {
 		t.Attr("verdict", "not recovered")
 		t.Attr("at_fault", "client")
 		t.Attr("reason", "dead")
-		if os.Getenv("STALL") == "" {
-			t.Attr("failed_checks", ` + "`" + `[{"check":"stored","symptom":"loss","reason":"dead"}]` + "`" + `)
-		}
+		t.Attr("failed_checks", ` + "`" + `[{"check":"stored","symptom":"loss","reason":"dead"}]` + "`" + `)
 		t.Fatal("dead")
 	}
 	t.Attr("recovery_ms", "100")
 	t.Attr("verdict", "recovered")
 }
 `
+
+// healing is like healsAtTwo with a stall.
+func healing(s side) []scriptedTest {
+	return []scriptedTest{scriptedCase("example.com/pulsarcases", "", "TestCase", "cases/one", s.has(clientModule, "v1.1.0"))}
+}
 
 // cases creates a module with healsAtTwo and four releases of its client.
 func cases(t *testing.T) {
@@ -69,8 +73,10 @@ func cases(t *testing.T) {
 	require.NoError(t, exec.CommandContext(t.Context(), "go", "mod", "tidy").Run())
 }
 
-func TestCompareBlocksWhatRegressesAndAllowsWhatHeals(t *testing.T) {
+func TestWholeComparisonBlocksWhatRegressesAndAllowsWhatHeals(t *testing.T) {
 	cases(t)
+	// A service is often built with its vendor folder, which the module of the cases does not have.
+	t.Setenv("GOFLAGS", "-modcacherw -mod=vendor")
 	for _, tt := range []struct {
 		base, head string
 		code       int
@@ -103,22 +109,16 @@ func TestCompareBlocksWhatRegressesAndAllowsWhatHeals(t *testing.T) {
 
 func TestQuickCompareRunsTheBaseOnlyForWhatFails(t *testing.T) {
 	cases(t)
-	out, words := says(t, results.ExitFailed, "compare", "-quick", "-base", "go.mod", "-head", "old.mod")
-	require.Contains(t, out, "1 regressed")
-	require.Contains(t, words, "building and running the tests with "+clientModule+" v1.2.0")
-	require.NotContains(t, words, "go: downgraded", "only a copy of go.mod has changed")
-	out, words = says(t, results.ExitOK, "compare", "-quick", "-base", "old.mod")
+	out, words := says(t, results.ExitOK, "compare", "-quick", "-base", "old.mod")
 	require.Contains(t, out, "│ holds  │ cases/one │")
 	require.Contains(t, out, "│ did not run │")
 	require.NotContains(t, words, "v1.1.0\n", "the old version is not even built")
-}
 
-// A service is often built with its vendor folder, which the module of the cases does not have.
-func TestCompareDoesNotLookForTheVendorFolderOfAService(t *testing.T) {
-	cases(t)
-	t.Setenv("GOFLAGS", "-modcacherw -mod=vendor")
-	out, _ := says(t, results.ExitOK, "compare", "-base", "old.mod")
-	require.Contains(t, out, "1 fixed")
+	runOnce(t)
+	out, words = says(t, results.ExitFailed, "compare", "-quick", "-base", "go.mod", "-head", "old.mod")
+	require.Contains(t, out, "1 regressed")
+	require.Contains(t, words, "building and running the tests with "+clientModule+" v1.2.0")
+	require.NotContains(t, words, "go: downgraded", "only a copy of go.mod has changed")
 }
 
 func TestCompareOfTheSameVersionsRunsNothingAndAllows(t *testing.T) {
@@ -133,6 +133,7 @@ func TestCompareOfTheSameVersionsRunsNothingAndAllows(t *testing.T) {
 // A module may require a newer release than it is built with: another dependency can raise the requirement while a
 // replace directive pins the older release.
 func TestCompareTakesTheReleaseThatAReplaceHolds(t *testing.T) {
+	runOnce(t)
 	tier.Harness(t)
 	cases(t)
 	const held = "module x\n\ngo 1.27\n\nrequire example.com/client v1.2.0\n\nreplace example.com/client => example.com/client v1.1.0\n"
@@ -290,6 +291,7 @@ func TestRunTakesSeveralVersions(t *testing.T) {
 func TestCompareSaysWhatBecameOfAClientThatMoved(t *testing.T) {
 	tier.Harness(t)
 	cases(t)
+	scripted(t, healing)
 	served := filepath.Join(strings.TrimPrefix(os.Getenv("GOPROXY"), "file://"), "example.com/client/v2/@v")
 	require.NoError(t, os.MkdirAll(served, 0o755))
 	for file, text := range map[string]string{
@@ -319,6 +321,7 @@ func decision(t *testing.T, code int, args ...string) compared {
 func TestAddedClientIsTestedOnTheHead(t *testing.T) {
 	tier.Harness(t)
 	cases(t)
+	scripted(t, healing)
 	writeFiles(t, map[string]string{"without.mod": "module x\n\ngo 1.27\n"})
 	require.Equal(t, gate.Holds, decision(t, results.ExitOK, "-base", "without.mod").Changes[0].Kind)
 	require.Equal(t, gate.Environment, decision(t, results.ExitEnvironment, "-base", "without.mod", "-head", "old.mod").Changes[0].Kind)
@@ -327,7 +330,7 @@ func TestAddedClientIsTestedOnTheHead(t *testing.T) {
 func TestCaseThatDiffersIsRepeatedOnBothSides(t *testing.T) {
 	tier.Harness(t)
 	cases(t)
-	t.Setenv("STALL", "1")
+	scripted(t, healing)
 	change := decision(t, results.ExitFailed, "-base", "go.mod", "-head", "old.mod").Changes[0]
 	require.Greater(t, change.HeadRuns.All, 1)
 	require.Equal(t, change.HeadRuns.All, change.BaseRuns.All)
@@ -336,16 +339,19 @@ func TestCaseThatDiffersIsRepeatedOnBothSides(t *testing.T) {
 func TestChangedClientWhoseCasesAllSkipIsNotAllowed(t *testing.T) {
 	tier.Harness(t)
 	cases(t)
-	writeFiles(t, map[string]string{"x_test.go": strings.Replace(healsAtTwo, `t.Attr("budget_ms", "30000")`, `t.Skip("no runtime")`, 1)})
+	scripted(t, func(s side) []scriptedTest { return []scriptedTest{healing(s)[0].skipped()} })
 	require.Len(t, decision(t, results.ExitEnvironment, "-base", "old.mod").Untested, 1)
 }
 
-func TestWithinBlocksAConfirmedRegressionAndEndsATestThatHangs(t *testing.T) {
-	tier.Harness(t)
+func TestWithinBlocksAConfirmedRegression(t *testing.T) {
 	cases(t)
+	scripted(t, healing)
 	result := decision(t, results.ExitFailed, "-within", "10m", "-base", "go.mod", "-head", "old.mod")
 	require.Equal(t, []int{3, 3}, []int{result.Changes[0].BaseRuns.All, result.Changes[0].HeadRuns.All})
+}
 
+func TestWithinEndsATestThatHangs(t *testing.T) {
+	cases(t)
 	hangs := strings.NewReplacer(`"os"`, `"os"; "os/signal"; "time"`, `t.Attr("budget_ms", "30000")`,
 		`signal.Ignore(os.Interrupt); time.Sleep(time.Hour)`)
 	writeFiles(t, map[string]string{"x_test.go": hangs.Replace(healsAtTwo)})
@@ -362,6 +368,7 @@ func TestInvalidWithinIsRejected(t *testing.T) {
 }
 
 func TestRetractedHeadBlocksEvenIfItDoesNotBuild(t *testing.T) {
+	runOnce(t)
 	tier.Harness(t)
 	cases(t)
 	latest := filepath.Join(strings.TrimPrefix(os.Getenv("GOPROXY"), "file://"), clientModule, "@v", "v1.3.0.mod")
@@ -418,7 +425,7 @@ func TestCase(t *testing.T) {
 }
 `
 
-func TestRaceThatOnlyTheHeadHasBlocksIfThereIsACCompiler(t *testing.T) {
+func TestWholeComparisonBlocksARaceThatOnlyTheHeadHasIfThereIsACCompiler(t *testing.T) {
 	tier.Harness(t)
 	cases(t)
 	writeFiles(t, map[string]string{"x_test.go": racesAtOne})
@@ -429,47 +436,31 @@ func TestRaceThatOnlyTheHeadHasBlocksIfThereIsACCompiler(t *testing.T) {
 		require.Regexp(t, `(?s)regressed: data race: .*pulsarcases.balance \(x_test.go:15\) and .*balance \(x_test.go:15\)`, out)
 	}
 	t.Setenv("CC", "no-such-compiler")
+	runOnce(t)
 	out, words := says(t, results.ExitOK, upgrade...)
 	require.Contains(t, words, "the race detector did not run: it needs a C compiler")
 	require.Contains(t, out, "what changes for you:\n  - client ID: v1.1.0, was v1.2.0\n")
 }
 
-func TestVerdictsOfTheBaseAreReusedWhileNothingHasChanged(t *testing.T) {
-	tier.Harness(t)
+func TestWholeComparisonReusesTheVerdictsOfTheBaseOnRequest(t *testing.T) {
 	cases(t)
 	t.Setenv("BROKERFAULT_CACHE", t.TempDir())
-	git := func(args ...string) {
-		out, err := exec.CommandContext(t.Context(), "git", args...).CombinedOutput()
-		require.NoError(t, err, string(out))
-	}
-	git("init", "-q")
-	git("add", ".")
-	git("commit", "-qm", "cases")
+	repositoryIn(t, ".")
 	compare := func(more ...string) string {
-		var out, progress bytes.Buffer
-		code := Main(append([]string{"compare", "-base", "old.mod", "-head", "go.mod"}, more...), &out, &progress)
-		require.Equal(t, results.ExitOK, code, progress.String()+out.String())
-		require.Contains(t, out.String(), "1 fixed")
-		return progress.String()
+		out, words := says(t, results.ExitOK, append([]string{"compare", "-base", "old.mod", "-head", "go.mod"}, more...)...)
+		require.Contains(t, out, "1 fixed")
+		return words
 	}
-	const reused, ofBase = "(--reuse)", "with example.com/client v1.1.0"
+	const ofBase = "with example.com/client v1.1.0"
+	listedAs(t, healing)
 	require.Contains(t, compare("-reuse"), ofBase)
 	again := compare("-reuse")
-	require.Contains(t, again, reused)
+	require.Contains(t, again, "(--reuse)")
 	require.NotContains(t, again, ofBase)
-	require.Contains(t, compare(), ofBase, "it is off by default")
-	moved := filepath.Join(t.TempDir(), "cache")
-	require.NoError(t, os.Rename(os.Getenv("BROKERFAULT_CACHE"), moved))
-	t.Setenv("BROKERFAULT_CACHE", moved)
-	require.Contains(t, compare("-reuse"), reused, "another machine has the cache elsewhere")
-	require.Contains(t, compare("-reuse", "-profile", "full"), ofBase, "a setting has changed")
 
-	t.Setenv("BROKERFAULT_KAFKA", "acme/kafka:7")
-	require.Contains(t, compare("-reuse"), "the tag of acme/kafka:7 may be moved to another image: name the image by its digest")
-	t.Setenv("BROKERFAULT_KAFKA", "")
-
-	require.NoError(t, os.WriteFile("more_test.go", []byte("package cases\n"), 0o600))
-	changed := compare("-reuse")
-	require.Contains(t, changed, ofBase, "a case may have changed")
-	require.Contains(t, changed, "changes that are not committed")
+	executeWith(func(_ context.Context, p *comparison.Plan, s *comparison.Side, cases results.Catalogue) *results.Report {
+		assert.Empty(t, p.Base.Cache, "it is off by default")
+		return script(healing).run(side{Set: s.Set}, cases[0])
+	})
+	compare()
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -79,6 +80,8 @@ func TestOwnGateKeepsTheTestsModuleAndItsService(t *testing.T) {
 				step()
 			}
 			t.Chdir(test.dir)
+			module := "example.com/svc/" + strings.TrimPrefix(test.dir, "broker")
+			scripted(t, func(side) []scriptedTest { return orders(module, "a", "TestOrders", false) })
 			_, words := says(t, test.code, "compare", "-own", "-quick", "-base", "HEAD")
 			assert.Contains(t, words, test.says)
 		})

@@ -22,6 +22,7 @@ import (
 
 // The tests require a newer client than the service has, as testenv does.
 func TestModuleOfTestsComparesTheVersionsOfItsService(t *testing.T) {
+	runOnce(t)
 	cases(t)
 	git := func(args ...string) {
 		out, err := exec.CommandContext(t.Context(), "git", args...).CombinedOutput()
@@ -88,6 +89,7 @@ func workingDirectory(t *testing.T) string {
 
 // The branch that adds the tests module changes no client, unless it also changes the service's go.mod.
 func TestNewModuleOfTestsTakesTheVersionsOfTheBaseFromItsService(t *testing.T) {
+	runOnce(t)
 	tier.Harness(t)
 	cases(t)
 	publish(t, driverModule, "v1.0.0", "", map[string]string{"driver.go": "package driver\n"})
@@ -125,6 +127,7 @@ func TestNewModuleOfTestsTakesTheVersionsOfTheBaseFromItsService(t *testing.T) {
 }
 
 func TestUpgradeOfAnotherModuleIsAnsweredWithoutABuild(t *testing.T) {
+	runOnce(t)
 	cases(t)
 	const other, companion, added = "example.com/kafka-other", "example.com/client/kafka-admin", "example.com/pulsar-added"
 	publish(t, added, "v1.0.0", "", map[string]string{"added.go": "package added\n"})
@@ -226,6 +229,7 @@ func TestCasesOfALibraryAreInPackagesNamedAfterItsBroker(t *testing.T) {
 
 // The cases' module has newer versions than either side, as the harness has.
 func TestModulesThatTheClientImportsAreComparedOrNamed(t *testing.T) {
+	runOnce(t)
 	proxy(t)
 	const codec, hash, unrelated = "example.com/codec", "example.com/hash", "example.com/unrelated"
 	for _, v := range []string{"v1.1.0", "v1.2.0", "v1.3.0"} {
@@ -270,6 +274,7 @@ func TestModulesThatTheClientImportsAreComparedOrNamed(t *testing.T) {
 
 func TestRetractionThatCannotBeLookedUpIsNoted(t *testing.T) {
 	cases(t)
+	scripted(t, healing)
 	const unknown = "it is not known whether example.com/client v1.2.0 is retracted"
 	_, words := says(t, results.ExitOK, "compare", "-base", "old.mod")
 	require.NotContains(t, words, unknown)
@@ -281,6 +286,7 @@ func TestRetractionThatCannotBeLookedUpIsNoted(t *testing.T) {
 func TestChangesThatTheSelectedVersionsHideAreNotAllowed(t *testing.T) {
 	tier.Harness(t)
 	cases(t)
+	scripted(t, healing)
 	dir := t.TempDir()
 	const gomod = "module example.com/orders\n\ngo 1.27\n\nrequire example.com/client "
 	vendored := dir + "/vendor/example.com/client/"
@@ -305,6 +311,7 @@ func TestChangesThatTheSelectedVersionsHideAreNotAllowed(t *testing.T) {
 
 // franz-go depends on pkg/kmsg, which is released separately.
 func TestUpgradeOfAPartOfTheClientIsJudged(t *testing.T) {
+	runOnce(t)
 	const part = clientModule + "/protocol"
 	proxy(t)
 	for _, v := range []string{"v1.1.0", "v1.2.0"} {
@@ -375,6 +382,7 @@ func wraps(t *testing.T, client, wrapper, requires string) {
 }
 
 func TestUpgradeOfTheClientBelowAWrapperIsJudged(t *testing.T) {
+	runOnce(t)
 	tier.Harness(t)
 	for name, of := range map[string]struct{ client, wrapper, requires string }{
 		"a library": {"example.com/wrapper", "example.com/wrapper", "require example.com/wrapper v1.0.0"},
@@ -398,36 +406,25 @@ func TestUpgradeOfTheClientBelowAWrapperIsJudged(t *testing.T) {
 
 const featurePackage = "example.com/pulsarcases/feature"
 
-// These client releases have or lack the constant Feature. cases/one fails with those whose names end in IsBad.
-const (
-	lacks, lacksToo, lacksAndIsBad = "v1.4.0", "v1.5.0", "v1.1.0"
-	has, hasAndIsBad               = "v1.6.0", "v1.1.6"
-)
+// These client releases have or lack the constant Feature.
+const lacks, lacksToo, has = "v1.4.0", "v1.5.0", "v1.6.0"
 
 // casesWithFeature calls cases and adds a second package, which compiles only with some releases. Each release has a
 // file VERSION.mod.
 func casesWithFeature(t *testing.T) {
 	t.Helper()
 	cases(t)
-	for _, version := range []string{lacks, lacksToo, lacksAndIsBad, has, hasAndIsBad} {
+	for _, version := range []string{lacks, lacksToo, has} {
 		source := "package client\n\nconst Version = \"" + version + "\"\n"
-		if version == has || version == hasAndIsBad {
+		if version == has {
 			source += "\nconst Feature = true\n"
 		}
-		if version != lacksAndIsBad {
-			publish(t, clientModule, version, "", map[string]string{"client.go": source})
-		}
+		publish(t, clientModule, version, "", map[string]string{"client.go": source})
 		writeFiles(t, map[string]string{version + ".mod": "module x\n\ngo 1.27\n\nrequire " + clientModule + " " + version + "\n"})
 	}
-	writeFeature(t)
-	listWith(t, has)
-}
-
-// writeFeature writes the second package, with replacements in its source.
-func writeFeature(t *testing.T, oldNew ...string) {
-	t.Helper()
 	source := strings.ReplaceAll(healsAtTwo, "cases/one", "feature/two") + "\nvar _ = client.Feature\n"
-	writeFiles(t, map[string]string{"feature/x_test.go": strings.NewReplacer(oldNew...).Replace(source)})
+	writeFiles(t, map[string]string{"feature/x_test.go": source})
+	listWith(t, has)
 }
 
 // listWith sets the release in the go.mod of the cases.
@@ -437,85 +434,19 @@ func listWith(t *testing.T, version string) {
 	require.NoError(t, err, "%s", out)
 }
 
-func TestCompareNamesAPackageThatDoesNotCompileAndRunsTheOthers(t *testing.T) {
+func TestCompareIsUndecidedIfNoSelectedCaseCompiles(t *testing.T) {
 	casesWithFeature(t)
-	const allow, block, undecided = results.ExitOK, results.ExitFailed, results.ExitEnvironment
-	own, all, others := []string{"-own"}, []string{"cases/one", "feature/two"}, []string{"cases/one"}
-	suite := []string{`t.Attr("case", `, `t.Attr("claim_id", "two"); t.Attr("case", `}
-	listedFailure := []string{`client.Version < "v1.2.0"`, "true", `"symptom":"loss"`, `"symptom":"loss","listed":true`}
-	openBug := slices.Concat(listedFailure, []string{`t.Fatal("dead")`, `t.Skip("open")`})
-	for _, tt := range []struct {
-		name, base, head, side string
-		flags, edits           []string
-		isUnlisted             bool
-		code                   int
-		ran                    []string
-	}{
-		{name: "neither side", base: lacks, head: lacksToo, side: "either side", code: allow, ran: others},
-		{name: "neither side, quick", base: lacks, head: lacksToo, side: "either side", flags: []string{"-quick"}, code: allow,
-			ran: others},
-		{name: "neither side, and a regression", base: lacks, head: lacksAndIsBad, side: "either side", code: block, ran: others},
-		{name: "neither side, own", base: lacks, head: lacksToo, side: "either side", flags: own, code: undecided, ran: others},
-		{name: "neither side, a suite", base: lacks, head: lacksToo, side: "either side", edits: suite, code: undecided, ran: others},
-		{name: "no other case", base: lacks, head: lacksToo, side: "either side", flags: []string{"-case", "two"}, code: undecided},
-		{name: "head", base: has, head: lacks, side: "the head", code: undecided, ran: others},
-		{name: "head, own", base: has, head: lacks, side: "the head", flags: own, code: undecided, ran: others},
-		{name: "head, own, unlisted", base: has, head: lacks, side: "the head", flags: own, isUnlisted: true, code: undecided, ran: others},
-		{name: "head, and a regression", base: has, head: lacksAndIsBad, side: "the head", flags: own, isUnlisted: true, code: block,
-			ran: others},
-		{name: "base", base: lacks, head: has, side: "the base", code: allow, ran: all},
-		{name: "base, own", base: lacks, head: has, side: "the base", flags: own, code: allow, ran: all},
-		{name: "base, a suite", base: lacks, head: has, side: "the base", edits: suite, code: undecided, ran: all},
-		{name: "base, and a failure", base: lacksAndIsBad, head: hasAndIsBad, side: "the base", code: undecided, ran: all},
-		{name: "base, and a listed failure", base: lacks, head: has, side: "the base", edits: listedFailure, code: undecided, ran: all},
-		{name: "base, and an open bug", base: lacks, head: has, side: "the base", edits: openBug, code: allow, ran: all},
-	} {
-		for _, limit := range []string{"", "-within=10m"} {
-			t.Run(tt.name+limit, func(t *testing.T) {
-				writeFeature(t, tt.edits...)
-				if tt.isUnlisted {
-					listWith(t, tt.head)
-					defer listWith(t, has)
-				}
-				files := "-markdown out.md -html out.html -junit out.xml " + limit
-				result := decision(t, tt.code, slices.Concat(strings.Fields(files), tt.flags, sides(tt.base, tt.head))...)
-				var ran []string
-				for _, ch := range result.Changes {
-					require.True(t, ch.Head.HasVerdict(), ch.Case)
-					ran = append(ran, ch.Case)
-				}
-				assert.ElementsMatch(t, tt.ran, ran)
-				require.Len(t, result.Uncompiled, 1)
-				assert.Equal(t, featurePackage, result.Uncompiled[0].Package)
-				for _, file := range []string{"out.md", "out.html", "out.xml"} {
-					text, err := os.ReadFile(file)
-					require.NoError(t, err)
-					assert.Regexp(t, "not tested.*: "+featurePackage+": it does not compile on "+tt.side+": .*undefined: "+
-						"client.Feature", string(text))
-					if file == "out.xml" {
-						assert.Equal(t, tt.code == allow, !strings.Contains(string(text), "<error") &&
-							!strings.Contains(string(text), "<failure"))
-					}
-				}
-			})
-		}
-	}
-	t.Run("terminal", func(t *testing.T) {
-		writeFeature(t)
-		out, _ := says(t, allow, append([]string{"compare"}, sides(lacks, lacksToo)...)...)
-		assert.Contains(t, out, "\nallow: 1 unchanged; not tested: "+featurePackage+"\n")
-	})
-}
-
-func sides(base, head string) []string {
-	return []string{"-base", base + ".mod", "-head", head + ".mod"}
+	result := decision(t, results.ExitEnvironment, "-base", lacks+".mod", "-head", lacksToo+".mod", "-case", "two")
+	assert.Empty(t, result.Changes)
+	require.Len(t, result.Uncompiled, 1)
+	assert.Equal(t, featurePackage, result.Uncompiled[0].Package)
+	assert.Regexp(t, "it does not compile on either side: .*undefined: client.Feature", result.Uncompiled[0].Reason())
 }
 
 func TestOwnTestsThatDoNotCompileNeverPass(t *testing.T) {
 	casesWithFeature(t)
 	git := repositoryIn(t, ".")
 	listWith(t, lacks)
-	require.Len(t, decision(t, results.ExitEnvironment, "-own", "-base", "main").Uncompiled, 1)
 	for _, args := range [][]string{
 		{"compare", "-own", "-base", "go.mod"}, {"compare", "-own", "-base", "main", "-case", "two"},
 		{"compare", "-own", "-base", "main", "-packages", "./feature"}, {"run", "-own", "-case", "two"}, {"sweep", "-own"},
@@ -526,8 +457,8 @@ func TestOwnTestsThatDoNotCompileNeverPass(t *testing.T) {
 	}
 
 	git("commit", "-qam", "break the tests")
-	writeFeature(t, "client.Feature", "0")
-	repaired := decision(t, results.ExitOK, "-own", "-base", "main")
+	ownService{t: t}.replace("feature/x_test.go", "client.Feature", "0")()
+	repaired := decision(t, results.ExitOK, "-own", "-base", "main", "-quick", "--", "-count=3")
 	assert.Len(t, repaired.Changes, 2)
 	assert.Contains(t, repaired.Closing(), "not tested on the base: "+featurePackage)
 }

@@ -95,6 +95,7 @@ func brokenCases(t *testing.T) {
 }
 
 func TestNoCaseThatWasAskedForGoesWithoutAVerdictAndIsAllowed(t *testing.T) {
+	runOnce(t)
 	tier.Harness(t)
 	brokenCases(t)
 
@@ -169,6 +170,7 @@ func TestVerdictIsReadBehindOutputWithoutAnEndOfLine(t *testing.T) {
 
 // Flags for go test must not choose other tests, or another client.
 func TestFlagsOfGoTestCannotHideARegression(t *testing.T) {
+	runOnce(t)
 	tier.Harness(t)
 	cases(t)
 	compare := []string{"compare", "-base", "go.mod", "-head", "old.mod"}

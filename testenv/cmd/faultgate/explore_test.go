@@ -115,35 +115,45 @@ func TestExploreRejectsInvalidFlags(t *testing.T) {
 	}
 }
 
-func TestCompareBlocksOnAScheduleThatFailsOnlyOnTheHead(t *testing.T) {
+func TestCompareRunsEpisodesUnlessTheirBudgetIsZero(t *testing.T) {
+	runOnce(t)
 	exploreModule(t)
-	upgrade := []string{"-base", "go.mod", "-head", "old.mod"}
-	require.Len(t, decision(t, results.ExitOK, upgrade...).Changes, 2)
+	require.Len(t, decision(t, results.ExitOK, "-quick", "-base", "old.mod").Changes, 2)
+	require.Len(t, decision(t, results.ExitOK, "-quick", "-base", "old.mod", "-budget", "0").Changes, 1)
+}
+
+// longSchedule is so long that go test splits the line that names it.
+var longSchedule = "producer" + strings.Repeat("_2ms.close", 150)
+
+func TestWholeComparisonBlocksOnAScheduleThatFailsOrCrashesOnlyOnTheHead(t *testing.T) {
+	exploreModule(t)
+	upgrade := []string{"-base", "go.mod", "-head", "old.mod", "-case", "explore"}
+	t.Setenv("CRASH", longSchedule)
+	t.Setenv("CRASHES", "v1.1.0 v1.2.0")
 	t.Setenv("BAD", "v1.1.0 v1.2.0")
 	decision(t, results.ExitOK, upgrade...)
+
 	t.Setenv("BAD", "v1.1.0")
+	t.Setenv("CRASHES", "")
 	blocked := decision(t, results.ExitFailed, upgrade...).Changes[0]
 	require.Equal(t, "cases/explore/client/"+badSchedule, blocked.Case)
 	require.Equal(t, 9, blocked.BaseRuns.All)
-	require.Len(t, decision(t, results.ExitOK, append(upgrade, "-budget", "0")...).Changes, 1)
+
+	t.Setenv("BAD", "")
+	t.Setenv("CRASHES", "v1.1.0")
+	require.Equal(t, "cases/explore/client/"+longSchedule, decision(t, results.ExitFailed, upgrade...).Changes[0].Case)
 }
 
 func TestCrashedEpisodeIsAScheduleOfItsOwnAndHidesNoOther(t *testing.T) {
 	exploreModule(t)
-	long := "producer" + strings.Repeat("_2ms.close", 150) // go test splits the line that names it
-	t.Setenv("CRASH", long)
-	t.Setenv("CRASHES", "v1.1.0 v1.2.0")
-	upgrade := []string{"-base", "go.mod", "-head", "old.mod"}
-	decision(t, results.ExitOK, upgrade...)
-	t.Setenv("BAD", "v1.1.0 v1.2.0")
+	t.Setenv("CRASH", longSchedule)
+	t.Setenv("CRASHES", "v1.1.0")
+	t.Setenv("BAD", "v1.1.0")
 	cells := cellsByName(t, results.ExitFailed, "explore")
 	require.Contains(t, cells, badSchedule)
-	require.Contains(t, cells[long].Reason, "the client crashed the test process: panic: closed twice")
-	require.Contains(t, cells[long].Replay, long)
+	require.Contains(t, cells[longSchedule].Reason, "the client crashed the test process: panic: closed twice")
+	require.Contains(t, cells[longSchedule].Replay, longSchedule)
 	require.EqualValues(t, 4711, cells["client"].Episodes())
-	t.Setenv("BAD", "")
-	t.Setenv("CRASHES", "v1.1.0")
-	require.Equal(t, "cases/explore/client/"+long, decision(t, results.ExitFailed, upgrade...).Changes[0].Case)
 }
 
 func TestExplorationThatKeepsCrashingEnds(t *testing.T) {

@@ -153,6 +153,7 @@ func TestWorkspaceThatLeavesTheSuiteOutIsLeftOut(t *testing.T) {
 }
 
 func TestCompareJudgesWhatTheWorkspaceIsBuiltWith(t *testing.T) {
+	runOnce(t)
 	tier.Harness(t)
 	root := inWorkspace(t, "v1.2.0")
 	git := repositoryIn(t, root)
@@ -195,6 +196,7 @@ func repositoryIn(t *testing.T, dir string) (git func(args ...string) string) {
 func TestCompareLeavesOutWhatCameToTheBranchSince(t *testing.T) {
 	tier.Harness(t)
 	cases(t)
+	scripted(t, healing)
 	requires := func(version string) {
 		t.Helper()
 		text := "module example.com/pulsarcases\n\ngo 1.27\n\nrequire example.com/client " + version + "\n"
@@ -340,6 +342,7 @@ func clientSource(like string) string {
 }
 
 func TestForksAndDirectoriesAreTested(t *testing.T) {
+	runOnce(t)
 	tier.Harness(t)
 	cases(t)
 	publish(t, "example.com/fork", "v1.9.0", "", map[string]string{"client.go": clientSource("v1.1.0")})
@@ -362,6 +365,7 @@ func TestForksAndDirectoriesAreTested(t *testing.T) {
 }
 
 func TestChangeInTheRepositoryOfAClientIsTested(t *testing.T) {
+	runOnce(t)
 	tier.Harness(t)
 	cases(t)
 	dir := t.TempDir()
@@ -380,6 +384,7 @@ func TestChangeInTheRepositoryOfAClientIsTested(t *testing.T) {
 func TestDirectoryWhoseBaseIsUnknownIsNotAllowed(t *testing.T) {
 	tier.Harness(t)
 	cases(t)
+	scripted(t, healing)
 	client, dir := t.TempDir(), t.TempDir()
 	writeFiles(t, map[string]string{
 		client + "/go.mod": "module " + clientModule + "\n",
@@ -391,6 +396,7 @@ func TestDirectoryWhoseBaseIsUnknownIsNotAllowed(t *testing.T) {
 }
 
 func TestChangeOfAWrapperIsTested(t *testing.T) {
+	runOnce(t)
 	tier.Harness(t)
 	for name, of := range map[string]struct{ wrapper, requires string }{
 		"a module beside the tests": {"example.com/orders", "require example.com/orders v0.0.0\nreplace example.com/orders => ./wrapper"},

@@ -165,6 +165,7 @@ func TestPanicCostsNoOtherCaseItsVerdict(t *testing.T) {
 }
 
 func TestCompareSweepsOnlyTheHeadWhileNoTrialFails(t *testing.T) {
+	runOnce(t)
 	sweepModule(t)
 	result := decision(t, results.ExitOK, "-base", "old.mod")
 	require.Len(t, result.Changes, 6)
@@ -173,7 +174,7 @@ func TestCompareSweepsOnlyTheHeadWhileNoTrialFails(t *testing.T) {
 	}
 }
 
-func TestFailFastStopsAtAConfirmedTrial(t *testing.T) {
+func TestWholeComparisonWithFailFastStopsAtAConfirmedTrial(t *testing.T) {
 	sweepModule(t)
 	t.Setenv("HANG", "1")
 	out, words := says(t, results.ExitFailed, "compare", "-json", "-fail-fast", "-parallel", "2", "-base", "go.mod", "-head", "old.mod")

@@ -23,9 +23,15 @@ import (
 // asCommand makes the test binary run as faultgate.
 const asCommand = "TEST_BINARY_IS_FAULTGATE"
 
+// runsOnce makes that command do what [runOnce] does.
+const runsOnce = "TEST_FAULTGATE_RUNS_ONCE"
+
 func TestMain(m *testing.M) {
 	if os.Getenv(asCommand) != "" {
 		_ = os.Unsetenv(asCommand)
+		if os.Getenv(runsOnce) != "" {
+			executeOnce()
+		}
 		os.Exit(Main(os.Args[1:], os.Stdout, os.Stderr))
 	}
 	// These tests spend their time in hundreds of short runs of the go command, the compiler and the linker.

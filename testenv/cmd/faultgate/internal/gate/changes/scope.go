@@ -45,6 +45,8 @@ type Scope struct {
 	// List returns the selected cases of a search, and the listing that has them. It may keep only the cases of the
 	// preferred clients, if they have any. If nothing is selected, the error is a [results.NothingError].
 	List func(s suite.Suite, search suite.Search, preferred []string) (results.Catalogue, suite.Listing, error)
+	// ListBase is [suite.Suite.ListIn].
+	ListBase func(suite.Suite, context.Context, suite.Set, suite.Listing) (suite.Listing, error)
 	// Pattern is the value of --case.
 	Pattern *regexp.Regexp
 	// Announce is called with what is known about the upgrade, before anything is built. It may be nil.

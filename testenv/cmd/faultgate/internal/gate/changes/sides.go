@@ -108,7 +108,7 @@ func (sc *Scope) casesInSourceOfBase(ctx context.Context, base *comparison.Side)
 // listBase lists the cases of the base, and sets base.Unlisted. It adds the cases to sc.listing, which the runs of both sides
 // share.
 func (sc *Scope) listBase(ctx context.Context, base *comparison.Side) (results.Catalogue, error) {
-	onBase, err := sc.Suite.ListIn(ctx, base.Set, sc.listing)
+	onBase, err := sc.ListBase(sc.Suite, ctx, base.Set, sc.listing)
 	if err != nil {
 		return nil, err
 	}

@@ -12,7 +12,7 @@ import (
 
 // build builds the tests before any runs, and sets aside the packages that do not compile. It reports whether the head can run.
 func (r *runner) build(ctx context.Context) bool {
-	head := r.plan.GoTest.Build(ctx, slices.Concat(r.plan.Cases, r.plan.Added), r.plan.Head.Set)
+	head := r.compile(ctx, slices.Concat(r.plan.Cases, r.plan.Added), r.plan.Head.Set)
 	base := results.NewReport()
 	// Without a time limit, a failure other than a compile error is left for the runs to report, because it may affect
 	// only one client.
@@ -24,7 +24,7 @@ func (r *runner) build(ctx context.Context) bool {
 	mayRunBase := r.plan.Within > 0 || !r.plan.Quick && r.plan.Base.Cache == ""
 	if mayRunBase || len(head.Uncompiled) > 0 {
 		// The runs of the base report its other failures, if they are needed.
-		base = r.plan.GoTest.Build(ctx, r.plan.Base.asListed(r.plan.Cases), r.plan.Base.Set)
+		base = r.compile(ctx, r.plan.Base.asListed(r.plan.Cases), r.plan.Base.Set)
 	}
 	r.setAside(slices.Concat(r.plan.Base.Unlisted, base.Uncompiled), slices.Concat(r.plan.Head.Unlisted, head.Uncompiled))
 	return len(r.plan.Cases)+len(r.plan.Added) > 0

@@ -68,8 +68,7 @@ type Plan struct {
 	Findings Findings
 	// Policy holds the user's choices and the known facts. Run fills in its remaining fields from the Plan.
 	Policy gate.Policy
-	// Execute runs some cases once on a side, in place of go test. It may be nil. A plan with it sets Parallel, and
-	// not Within.
+	// Execute runs some cases once on a side, in place of go test. It may be nil. A plan with it sets Parallel.
 	Execute func(context.Context, *Side, results.Catalogue) *results.Report
 	// Confirmed is called once for each regression, as soon as it is certain. It may be nil.
 	Confirmed func(gate.Change)
@@ -82,16 +81,7 @@ func (p *Plan) Run(ctx context.Context) (*gate.Comparison, *results.Report, erro
 	if result := p.decideByListing(); result != nil {
 		return result, results.NewReport(), nil
 	}
-	r := p.newRunner(ctx)
-	if p.Execute == nil && !r.build(ctx) {
-		result, both := r.conclude(r.results())
-		return result, both, both.Refused()
-	}
-	r.raced = p.raceCases(ctx)
-	if p.Within > 0 {
-		r.buildRaced(ctx)
-	}
-	result, both := r.compare(ctx)
+	result, both := p.newRunner(ctx).run(ctx)
 	return result, both, both.Refused()
 }
 

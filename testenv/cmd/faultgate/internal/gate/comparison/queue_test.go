@@ -348,3 +348,25 @@ func TestConfirmedRegressionBlocksWhicheverSideEndsLast(t *testing.T) {
 		}
 	}
 }
+
+func TestCaseThatIsKnownToFailOnTheHeadRunsFirst(t *testing.T) {
+	for _, parallel := range []int{1, 2} {
+		result := compared(t, &machine{
+			scripts: onHead("old-bug"), listed: map[string]string{"old-bug": ">=v1.1.0"},
+			flags: func(p *Plan) {
+				p.Within = 0
+				p.FailFast = true
+				p.Parallel = parallel
+			},
+		})
+		require.Equal(t, "block", result.Decision())
+		require.Len(t, result.Changes, 1)
+		require.Equal(t, "p/old-bug/c", result.Changes[0].Case)
+	}
+}
+
+func TestQuickComparisonBeginsWithTheBaseWhileTheHeadContinues(t *testing.T) {
+	m := &machine{scripts: onHead("core-a"), takes: durations{"core-b": time.Minute}, flags: modes["-quick"]}
+	require.Contains(t, compared(t, m).Closing(), "1 regressed")
+	require.Contains(t, m.beside["base core-a"], "head core-b")
+}

@@ -15,6 +15,7 @@ import (
 // runner is the state of a comparison. Only the goroutine of its loop changes it.
 type runner struct {
 	plan    *Plan
+	compile func(context.Context, results.Catalogue, suite.Set) *results.Report
 	execute func(context.Context, suite.Runner, *job) *results.Report
 	// width is how many jobs may run concurrently regardless of CPU load.
 	width int
@@ -48,7 +49,7 @@ type runner struct {
 
 func (p *Plan) newRunner(ctx context.Context) *runner {
 	r := &runner{
-		plan: p, execute: p.runJob, cpus: newCPUGauge(ctx), events: make(chan func()),
+		plan: p, compile: p.GoTest.Build, execute: p.runJob, cpus: newCPUGauge(ctx), events: make(chan func()),
 		repeats: map[string]int{}, sweepsAgain: map[string]int{},
 		requestedOnBase: map[string]bool{}, fruitless: map[string]bool{}, announced: map[string]bool{},
 	}
@@ -74,6 +75,18 @@ func (p *Plan) newRunner(ctx context.Context) *runner {
 	policy.Forked = p.hasFork()
 	policy.IsPartial = p.IsPartial
 	return r
+}
+
+// run builds the tests, and compares those that compile.
+func (r *runner) run(ctx context.Context) (*gate.Comparison, *results.Report) {
+	if r.plan.Execute == nil && !r.build(ctx) {
+		return r.conclude(r.results())
+	}
+	r.raced = r.plan.raceCases(ctx)
+	if r.plan.Within > 0 {
+		r.buildRaced(ctx)
+	}
+	return r.compare(ctx)
 }
 
 func (r *runner) compare(ctx context.Context) (*gate.Comparison, *results.Report) {
