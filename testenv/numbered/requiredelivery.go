@@ -296,11 +296,13 @@ func (d *deliveryTest) absorbBurst() {
 	for isMoving := true; isMoving && returned.Load() < size; {
 		isMoving = await(d.owners.Settings.Scaled(check.ProducerLimit), returned.Load()+1)
 	}
+	d.owners.Faults.Clock.Restart("end of the burst")
 	d.client.Recovers(resendWithin)
 	var err error
 	if n := failed.Load(); n > 0 {
 		err = fmt.Errorf("%d of %d sends failed, the first with: %w", n, size, *firstError.Load())
 	}
+	defer d.owners.Judge.WithWitness("", nil)() // The witness would close the producer, which has further faults to meet.
 	report.Reporter{T: d.owners.Test, Env: d.env}.Conclude(check.ProducerAbsorbsBurst, err)
 }
 

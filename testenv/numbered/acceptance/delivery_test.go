@@ -91,6 +91,16 @@ var (
 			return err
 		}
 	}}
+	// sendsOneAtATime needs minutes for a burst.
+	sendsOneAtATime = sender{wrap: func(_ *kgo.Client, send numbered.SendFunc) numbered.SendFunc {
+		turn := make(chan struct{}, 1)
+		return func(ctx context.Context, value []byte) error {
+			turn <- struct{}{}
+			defer func() { <-turn }()
+			time.Sleep(100 * time.Millisecond)
+			return send(ctx, value)
+		}
+	}}
 	// rejectsWhileFull returns an error in place of waiting for room.
 	rejectsWhileFull = sender{
 		options: []kgo.Opt{kgo.MaxBufferedRecords(1000)},
@@ -139,6 +149,7 @@ func (tt deliveryCase) run(t *testing.T) {
 	}
 	o.RequireVerdict("recovered", "")
 	assert.Contains(t, o.Text(), tt.says)
+	assert.NotContains(t, o.Text(), "a fresh client works", "a witness has replaced the producer")
 	assert.Contains(t, o.Attrs["warnings"], tt.warns)
 	assert.Equal(t, tt.warns == "", o.Attrs["warnings"] == "", o.Attrs["warnings"])
 	assert.Contains(t, o.Omissions().String(), tt.omits)
@@ -155,6 +166,7 @@ func TestRequireDeliveryPassesCorrectProducers(t *testing.T) {
 		"no idempotence":      {sender: sender{options: []kgo.Opt{kgo.DisableIdempotentWrite()}}, says: all},
 		"it retries an error": {sender: onError(func(_ error, retry func() error) error { return retry() }), omits: "no send has failed"},
 		"it only queues":      {sender: queuing((*kgo.Client).Produce), spec: numbered.Spec{OnlyQueues: true}},
+		"it is slow":          {sender: sendsOneAtATime, says: all},
 		"it rejects a burst":  {sender: rejectsWhileFull, warns: "producer/absorbs-burst"},
 		"it connects for each send": {
 			sender: sender{connectsForEachSend: true}, omits: "connects for each send",
