@@ -79,7 +79,7 @@ func (t *Topic) RequireDelivery(open func() (send SendFunc, producer io.Closer, 
 	if keepsConnections {
 		d.survive("closed connections", d.client, d.nodes.AcceptAndClose())
 	} else {
-		d.owners.Judge.LeftOut(check.ProducerResumes.ID, "the producer connects for each send, so it has met no lost response and no silence")
+		d.owners.Judge.LeftOut(check.ProducerResumes.ID, "the producer connects for each send, so it met no lost response or silence")
 		d.survive("closed connections", once, d.nodes.AcceptAndClose())
 	}
 	if rejection, canReject := d.rejection(); canReject {

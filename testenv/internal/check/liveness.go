@@ -87,7 +87,8 @@ var (
 	ProducerAbsorbsBurst = define(Check{
 		ID: "producer/absorbs-burst", Level: Advisory, Text: "no send of a burst fails while the network is only slow",
 		Symptom: evidence.Violation,
-		Doc:     "In `RequireDelivery`, no send fails during the latency. A producer that rejects sends while its buffer is full gets this warning.",
+		Doc: "In `RequireDelivery`, no send fails during the latency. " +
+			"A producer that rejects sends while its buffer is full gets this warning.",
 	})
 	SendCancels = define(Check{
 		ID: "send/cancels", Text: "Send returns when its context ends", Limit: 10 * time.Second,

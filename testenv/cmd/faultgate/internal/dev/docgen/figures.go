@@ -20,7 +20,8 @@ import (
 func FigureSections(root string, db findings.Database) ([]Section, error) {
 	pairs, errPairs := readRows(root + "testenv/testdata/regressions.tsv")
 	fixes, errFixes := readRows(root + "testenv/testdata/reverted-fixes.tsv")
-	if err := errors.Join(errPairs, errFixes); err != nil {
+	generated, errGenerated := readRows(root + "testenv/testdata/generated-cases.tsv")
+	if err := errors.Join(errPairs, errFixes, errGenerated); err != nil {
 		return nil, err
 	}
 	const benchmark = "docs/reference/benchmark.md"
@@ -28,9 +29,10 @@ func FigureSections(root string, db findings.Database) ([]Section, error) {
 	newestFixes := fixes.where("set", fixes[0]["set"])
 	return []Section{
 		Marked("README.md", "findings", findingCounts(db)),
-		Marked("README.md", "regressions", unseenRegressions(unseen)),
+		Marked("README.md", "regressions", unseenRegressions(unseen, generated)),
 		Marked("docs/running.md", "audit", auditSample(db)),
 		Marked(benchmark, "unseen", pairsTable(unseen)),
+		Marked(benchmark, "generated", generatedTable(generated)),
 		Marked(benchmark, "seen", seenRegressions(pairs.where("set", "seen", "tuned"), pairs.where("set", "clean"))),
 		Marked(benchmark, "reverted", revertedFixes(newestFixes)),
 	}, nil
@@ -67,10 +69,28 @@ func auditSample(db findings.Database) string {
 
 var auditRow = regexp.MustCompile(`(?m)^(BLOCKS|note) `)
 
-func unseenRegressions(pairs rows) string {
-	return fmt.Sprintf("With `-within 5m`, the gate blocked %d of %d [real regressions](docs/reference/benchmark.md) "+
-		"that were unknown when its tests were written, and listed %d more as a change. It missed the other %d.\n",
-		pairs.count("first_try", "blocks"), len(pairs), pairs.count("first_try", "lists a change"), pairs.count("first_try", "missed"))
+func unseenRegressions(pairs, generated rows) string {
+	return fmt.Sprintf("Of [real regressions](docs/reference/benchmark.md) that were unknown when the tests were written, "+
+		"the built-in cases blocked %d of %d with `-within 5m`, and listed %d more as a change. "+
+		"The cases of `faultgate new` caught %d of %d others. "+
+		"Of the %d that were repeated with today's cases, those catch %d and warn of %d, "+
+		"but that figure is not blind, because their faults were chosen with those bugs at hand.\n",
+		pairs.count("first_try", "blocks"), len(pairs), pairs.count("first_try", "lists a change"),
+		generated.count("first_try", "caught"), len(generated), len(generated)-generated.count("after_tuning", "not run"),
+		generated.count("after_tuning", "caught"), generated.count("after_tuning", "a warning"))
+}
+
+// generatedTable returns a table of what the cases of faultgate new have made of each regression.
+func generatedTable(pairs rows) string {
+	table := [][]string{{"upgrade", "regression", "blind", "today, not blind", "details"}}
+	for _, pair := range pairs {
+		table = append(table, []string{upgradeOf(pair), pair["regression"], pair["first_try"], pair["after_tuning"], pair["details"]})
+	}
+	return "\n" + Table(table) + "\n"
+}
+
+func upgradeOf(pair map[string]string) string {
+	return fmt.Sprintf("%s %s → %s", evidence.LibraryName(pair["module"]), pair["base"], pair["head"])
 }
 
 // pairsTable returns a table of the gate's first-try result for each benchmark upgrade.
@@ -78,8 +98,8 @@ func pairsTable(pairs rows) string {
 	outcomes := map[string]string{"blocks": "caught", "lists a change": "listed as a change", "missed": "missed"}
 	table := [][]string{{"upgrade", "decision", "the regression was", "details"}}
 	for _, pair := range pairs {
-		upgrade := fmt.Sprintf("%s %s → %s", evidence.LibraryName(pair["module"]), pair["base"], pair["head"])
-		table = append(table, []string{upgrade, pair["decision"], outcomes[pair["first_try"]], pair["evidence, or the missed regression"]})
+		details := pair["evidence, or the missed regression"]
+		table = append(table, []string{upgradeOf(pair), pair["decision"], outcomes[pair["first_try"]], details})
 	}
 	return "\n" + Table(table) + "\n"
 }

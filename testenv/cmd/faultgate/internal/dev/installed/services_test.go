@@ -100,7 +100,8 @@ func (s service) fillIn(t *testing.T, file string) {
 	t.Helper()
 	skeleton, err := os.ReadFile(file)
 	require.NoError(t, err)
-	text := toDo.ReplaceAllString(string(skeleton), "send, stop, err := service.Open($1, orders.Name)\nreturn send, testenv.Closer(stop), err")
+	const call = "send, stop, err := service.Open($1, orders.Name)\nreturn send, testenv.Closer(stop), err"
+	text := toDo.ReplaceAllString(string(skeleton), call)
 	text = strings.Replace(text, `"io"`, `"io"; "example.com/service"`, 1)
 	if s.name != "newest" {
 		text = strings.Replace(text, `"io"`, `"context"; "io"; "time"`, 1)
