@@ -26,8 +26,7 @@ type base struct {
 	owners          *hooks.Owners
 	spec            Spec
 	form            clientcall.Form
-	// broker is the argument of NewTopic, and nodes selects all of its nodes.
-	broker  any
+	// nodes selects all nodes of the broker.
 	nodes   *lease.Selection
 	backend backend.Topic
 	traits  backend.Traits

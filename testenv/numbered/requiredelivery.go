@@ -11,34 +11,19 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 
 	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/internal/broker/kafka"
-	"github.com/brokerfault/brokerfault/testenv/internal/broker/kafka/frames"
-	"github.com/brokerfault/brokerfault/testenv/internal/broker/pulsar"
-	"github.com/brokerfault/brokerfault/testenv/internal/broker/rocketmq"
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
-	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/observed"
-	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/report"
-	"github.com/brokerfault/brokerfault/testenv/internal/workload/store"
 )
 
-const (
-	// resendWithin is the budget of a producer after a fault. It outlasts the longest default back-off, which is Pulsar's minute.
-	resendWithin = 75 * time.Second
-	// noticeSilenceWithin outlasts the default timeouts of a connection. pulsar-client-go needs up to 90 s.
-	noticeSilenceWithin = 150 * time.Second
-	// burstSends exceeds the default buffers of pulsar-client-go and sarama. RocketMQ's clients have none, and make a request for each
-	// message, so they get unbufferedBurstSends.
-	burstSends, unbufferedBurstSends = 1500, 100
-	// burstLatency delays each direction until the burst is over, or for burstFor.
-	burstLatency, burstFor = 250 * time.Millisecond, 10 * time.Second
-)
+// burstSends exceeds the default buffers of pulsar-client-go and sarama. A client without a buffer makes a request for each message,
+// so it gets unbufferedBurstSends.
+const burstSends, unbufferedBurstSends = 1500, 100
 
 // SendFunc publishes one message to a topic, and returns once the broker has acknowledged it or the send has failed. It is
 // called concurrently. Its context has no deadline, so add the timeout that your service has.
@@ -62,7 +47,8 @@ type SendFunc = func(ctx context.Context, value []byte) error
 // the topic has to pass [Topic.RequireStored]. A Kafka producer that is not idempotent may store a retry twice, unless the
 // [Spec] has ExactlyOnce. The first failure ends the test, and a pass logs the faults that the producer has survived.
 func (t *Topic) RequireDelivery(open func() (send SendFunc, producer io.Closer, err error), triggers ...testenv.Fault) {
-	d := newDeliveryTest(t)
+	all, _ := t.backend.Nodes()
+	d := &deliveryTest{Topic: t, cluster: all}
 	d.owners.Test.Helper()
 	if open == nil {
 		d.owners.Reject("RequireDelivery needs a function that opens the producer")
@@ -77,24 +63,24 @@ func (t *Topic) RequireDelivery(open func() (send SendFunc, producer io.Closer, 
 	once := d.client.Rounds(1)
 	keepsConnections := d.keepsConnections()
 	if keepsConnections {
-		d.survive("closed connections", d.client, d.nodes.AcceptAndClose())
+		d.survive("closed connections", d.client, d.cluster.AcceptAndClose())
 	} else {
 		d.owners.Judge.LeftOut(check.ProducerResumes.ID, "the producer connects for each send, so it met no lost response or silence")
-		d.survive("closed connections", once, d.nodes.AcceptAndClose())
+		d.survive("closed connections", once, d.cluster.AcceptAndClose())
 	}
-	if rejection, canReject := d.rejection(); canReject {
+	if rejection, canReject := d.backend.Rejection(); canReject && !d.spec.OnlyQueues {
 		d.survive("a rejected request", once, rejection)
 	}
 	if keepsConnections {
 		d.survive("a lost response", once, d.lostResponse())
 	}
 	d.step("latency with a burst of sends", d.absorbBurst)
-	ownsBroker := !d.owners.Case.Concurrent && !hooks.OfBroker(d.nodes).IsAttached()
+	ownsBroker := !d.owners.Case.Concurrent && !d.nodes.IsAttached()
 	if ownsBroker {
-		d.survive("a restart of the broker", once, d.nodes.Restart())
+		d.survive("a restart of the broker", once, d.cluster.Restart())
 	}
 	if keepsConnections {
-		d.outlast("silent connections", noticeSilenceWithin, d.nodes.SilenceConnections())
+		d.outlast("silent connections", waits.Silence, d.cluster.SilenceConnections())
 	}
 	if ownsBroker && !d.owners.Judge.HasFailures() {
 		d.failOver()
@@ -104,26 +90,16 @@ func (t *Topic) RequireDelivery(open func() (send SendFunc, producer io.Closer, 
 
 // deliveryTest is one call of [Topic.RequireDelivery].
 type deliveryTest struct {
-	topic  *Topic
-	spec   *Spec
-	env    *testenv.Env
-	owners *hooks.Owners
-	// broker is the argument of NewTopic, and nodes selects all of its nodes.
-	broker any
-	nodes  *testenv.Broker
-
-	client *testenv.BusyClient
+	*Topic
+	// cluster selects all nodes of the broker.
+	cluster *testenv.Broker
+	client  *testenv.BusyClient
 	// send sends a new message with the producer under test, and never with its witness.
 	send testenv.Probe
 	// hasSeenError says that a send has returned an error.
 	hasSeenError atomic.Bool
 	// survived names the faults so far.
 	survived []string
-}
-
-func newDeliveryTest(t *Topic) *deliveryTest {
-	all, _ := t.backend.Nodes()
-	return &deliveryTest{topic: t, spec: &t.spec, env: t.env, owners: hooks.Of(t.env), broker: t.broker, nodes: all}
 }
 
 // start opens the producer, and returns once it sends steadily.
@@ -136,7 +112,7 @@ func (d *deliveryTest) start(open func() (SendFunc, io.Closer, error)) {
 			return nil, producer, err
 		}
 		call := func(ctx context.Context) error {
-			err := d.topic.Send(func(value []byte) error { return send(ctx, value) })
+			err := d.Send(func(value []byte) error { return send(ctx, value) })
 			if err != nil {
 				d.hasSeenError.Store(true)
 			}
@@ -160,7 +136,7 @@ func (d *deliveryTest) step(name string, steps func()) {
 		return
 	}
 	steps()
-	d.topic.RequireStored()
+	d.RequireStored()
 	d.survived = append(d.survived, name)
 }
 
@@ -168,17 +144,17 @@ func (d *deliveryTest) survive(name string, client *testenv.BusyClient, f testen
 	d.owners.Test.Helper()
 	d.step(name, func() {
 		d.owners.Test.Helper()
-		client.Survives(resendWithin, f)
+		client.Survives(time.Duration(waits.Resend), f)
 	})
 }
 
 // outlast requires the recovery while a fault is active, and then heals the fault.
-func (d *deliveryTest) outlast(name string, budget time.Duration, f testenv.Fault) {
+func (d *deliveryTest) outlast(name string, budget waits.Wait, f testenv.Fault) {
 	d.owners.Test.Helper()
 	d.step(name, func() {
 		d.owners.Test.Helper()
 		injected := d.env.Inject(f.Lasting())
-		d.client.Recovers(budget)
+		d.client.Recovers(time.Duration(budget))
 		injected.Heal()
 	})
 }
@@ -191,7 +167,7 @@ func (d *deliveryTest) conclude() {
 	if !d.hasSeenError.Load() && !d.spec.OnlyQueues {
 		d.owners.Judge.LeftOut(check.TopicNoLoss.ID, "no send has failed, so the case has not seen the producer report an error")
 	}
-	d.owners.Record.Say("passed", "no acknowledged message of %q was lost in %s", d.topic.Name, strings.Join(d.survived, "; "))
+	d.owners.Record.Say("passed", "no acknowledged message of %q was lost in %s", d.Name, strings.Join(d.survived, "; "))
 }
 
 // betweenSends calls act while no send is in progress.
@@ -200,7 +176,7 @@ func (d *deliveryTest) betweenSends(ctx context.Context, act testenv.Probe) erro
 	calls := clients[len(clients)-1]
 	calls.SetPaused(true)
 	defer calls.SetPaused(false)
-	if _, err := poll.Until(ctx, poll.Options{Budget: d.owners.Settings.Scaled(resendWithin)}, calls.Returned); err != nil {
+	if _, err := poll.Until(ctx, poll.Options{Budget: d.scaled(waits.Resend)}, calls.Returned); err != nil {
 		return err
 	}
 	return act(ctx)
@@ -209,37 +185,24 @@ func (d *deliveryTest) betweenSends(ctx context.Context, act testenv.Probe) erro
 // keepsConnections reports whether the producer stays connected between its sends.
 func (d *deliveryTest) keepsConnections() bool {
 	isDisconnected := func() bool {
-		_, open := d.nodes.ConnectionCounts()
+		_, open := d.cluster.ConnectionCounts()
 		return open == 0
 	}
 	return d.betweenSends(d.env.Context(), func(ctx context.Context) error {
-		_, err := poll.Until(ctx, poll.Options{Budget: time.Second}, poll.That("the producer is connected", isDisconnected))
-		return err
+		if _, holds := d.run(ctx, goal{holds: isDisconnected, budget: d.scaled(waits.Idle)}); !holds {
+			return errors.New("the producer is connected")
+		}
+		return nil
 	}) != nil
-}
-
-// rejection returns a fault that fails one request with an error that no client retries, and reports whether it applies. The
-// clients of the other brokers have timeouts by default, so the other faults make their sends fail.
-func (d *deliveryTest) rejection() (_ testenv.Fault, canReject bool) {
-	tooLarge := frames.Failure{Key: kmsg.Produce, Code: kerr.MessageTooLarge.Code}
-	broker, isKafka := d.broker.(*testenv.Kafka)
-	// The links count no responses inside TLS that they do not terminate, and a producer with acks=0 gets none.
-	if !isKafka || broker.Before(0, 10) || broker.Answers(tooLarge.Key.Int16()) == 0 || d.spec.OnlyQueues {
-		return testenv.Fault{}, false
-	}
-	first := kafka.Frames{Key: tooLarge.Key.Int16(), Nth: 1, Topic: d.topic.Name}
-	steps := hooks.OfKafka(broker).OnFrames(first, "rejected", framing.Edit(tooLarge.Editor(frames.AllPartitions)))
-	name := "a send is rejected with " + tooLarge.Name()
-	return testenv.Fault{Name: name, Apply: steps.Apply, Bites: steps.Proof, Heal: steps.Heal}, true
 }
 
 // lostResponse returns a fault that takes effect once the broker has stored a message whose response cannot arrive.
 func (d *deliveryTest) lostResponse() testenv.Fault {
-	f := d.nodes.CutToClients()
+	f := d.cluster.CutToClients()
 	cut, isCut := f.Apply, f.Bites
 	var before atomic.Int64
 	count := func(ctx context.Context) (int64, error) {
-		partitions, err := d.topic.Read(ctx)
+		partitions, err := d.Read(ctx)
 		return int64(len(slices.Concat(partitions...))), err
 	}
 	f.Name = "the response to a send is lost"
@@ -267,7 +230,7 @@ func (d *deliveryTest) lostResponse() testenv.Fault {
 func (d *deliveryTest) absorbBurst() {
 	d.owners.Test.Helper()
 	size := int64(burstSends)
-	if _, is := d.broker.(*testenv.RocketMQ); is {
+	if d.traits.SendsSingly {
 		size = unbufferedBurstSends
 	}
 	var returned, failed atomic.Int64
@@ -279,25 +242,18 @@ func (d *deliveryTest) absorbBurst() {
 			failed.Add(1)
 		}
 	}
-	await := func(limit time.Duration, n int64) bool {
-		haveReturned := poll.That("sends are pending", func() bool { return returned.Load() >= n })
-		_, err := poll.Until(d.env.Context(), poll.Options{Budget: limit}, haveReturned)
-		return err == nil
-	}
-
-	injected := d.env.Inject(d.nodes.Latency(burstLatency))
+	haveReturned := func() bool { return returned.Load() == size }
+	injected := d.env.Inject(d.cluster.Latency(waits.BurstLatency))
 	d.env.Note("%d sends begin concurrently", size)
 	for range size {
 		d.env.Go(send)
 	}
-	await(burstFor, size)
+	d.await(goal{holds: haveReturned, budget: waits.Burst})
 	injected.Heal()
 	// A producer may work off the burst slowly. The checks that follow report one that has stopped.
-	for isMoving := true; isMoving && returned.Load() < size; {
-		isMoving = await(d.owners.Settings.Scaled(check.ProducerLimit), returned.Load()+1)
-	}
+	d.await(goal{holds: haveReturned, budget: d.scaled(check.ProducerLimit), remaining: func() int { return int(size - returned.Load()) }})
 	d.owners.Faults.Clock.Restart("end of the burst")
-	d.client.Recovers(resendWithin)
+	d.client.Recovers(time.Duration(waits.Resend))
 	var err error
 	if n := failed.Load(); n > 0 {
 		err = fmt.Errorf("%d of %d sends failed, the first with: %w", n, size, *firstError.Load())
@@ -309,55 +265,24 @@ func (d *deliveryTest) absorbBurst() {
 // failOver kills the node that has most of the topic's messages, if the cluster has another one to take over.
 func (d *deliveryTest) failOver() {
 	d.owners.Test.Helper()
-	hasNode := func(name string) bool {
-		_, err := hooks.OfBroker(d.nodes).Part(name)
+	if !d.backend.CanFailOver() {
+		return
+	}
+	var node *testenv.Broker
+	var err error
+	d.awaitThat(waits.Resend, func() bool {
+		ctx, cancel := d.limited(check.UsualLimit)
+		defer cancel()
+		var partitions [][]string
+		if partitions, err = d.Read(ctx); err != nil {
+			return false
+		}
+		sizes := seq.Map(partitions, func(values []string) int { return len(values) })
+		node, err = d.backend.NodeOf(ctx, slices.Index(sizes, slices.Max(sizes)))
 		return err == nil
-	}
-	var node func(id int) *testenv.Broker
-	var find func(ctx context.Context, partition int) (id int, err error)
-	switch broker := d.broker.(type) {
-	case *testenv.Kafka:
-		if len(broker.IDs()) < 3 {
-			return
-		}
-		node = broker.Node
-		find = func(ctx context.Context, p int) (int, error) {
-			id, err := broker.Leader(ctx, d.topic.Name, p)
-			return id, errors.Join(err, broker.InSync(ctx))
-		}
-	case *testenv.Pulsar:
-		if !hasNode(pulsar.Topology{Brokers: 2}.BrokerName(2)) {
-			return
-		}
-		node = broker.Node
-		find = func(ctx context.Context, p int) (int, error) {
-			return broker.Owner(ctx, store.Pulsar{Topic: d.topic.Name, Partitioned: d.spec.Partitions > 0}.Partition(p))
-		}
-	case *testenv.RocketMQ:
-		if !hasNode(rocketmq.NodeName(2)) {
-			return
-		}
-		node = broker.Node
-		find = func(_ context.Context, p int) (int, error) { return 1 + p/max(1, d.spec.Partitions), nil }
-	}
-	var id atomic.Int64
-	_, err := poll.Until(d.env.Context(), poll.Options{Budget: d.owners.Settings.Scaled(resendWithin)}, func(ctx context.Context) error {
-		partitions, err := d.topic.Read(ctx)
-		if err != nil {
-			return err
-		}
-		fullest := 0
-		for p := range partitions {
-			if len(partitions[p]) > len(partitions[fullest]) {
-				fullest = p
-			}
-		}
-		found, err := find(ctx, fullest)
-		id.Store(int64(found))
-		return err
 	})
 	if err != nil {
-		d.owners.Reject("RequireDelivery: find the node of %q for a failover: %v", d.topic.Name, err)
+		d.owners.Reject("RequireDelivery: find the node of %q for a failover: %v", d.Name, err)
 	}
-	d.outlast("a failover", resendWithin, node(int(id.Load())).Kill())
+	d.outlast("a failover", waits.Resend, node.Kill())
 }

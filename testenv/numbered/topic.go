@@ -108,7 +108,7 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 
 // newTopic returns a topic that lacks its backend and its history.
 func newTopic(env *testenv.Env, broker hooks.PublicBroker, spec Spec) *Topic {
-	b := &base{name: spec.Name, groupName: spec.Group, env: env, owners: hooks.Of(env), spec: spec, broker: broker}
+	b := &base{name: spec.Name, groupName: spec.Group, env: env, owners: hooks.Of(env), spec: spec}
 	b.form = clientcall.Form{Encode: spec.Encode, Decode: spec.Decode}
 	b.wireNumber = b.numberOf
 	b.nodes = hooks.OfBroker(broker)

@@ -63,6 +63,10 @@ const (
 const (
 	// Linger is how long a producer gets to send the messages that it has acknowledged early.
 	Linger = 10 * second
+	// Resend is the budget of a producer in RequireDelivery. It outlasts the longest default back-off, which is Pulsar's minute.
+	Resend = 75 * second
+	// Silence outlasts the default timeouts of a connection. pulsar-client-go needs up to 90 s.
+	Silence = 150 * second
 	// Leftover is how long the next instance waits to learn whether its predecessor's goroutines send their buffer.
 	Leftover = 5 * second
 )
@@ -73,7 +77,7 @@ const (
 	Aim = 30 * 60 * second
 	// Alone is how long the feed pauses for a message that has to reach the service alone. A consumer may be waiting for a batch.
 	Alone = 2 * second
-	// Idle is the time without progress after which a consumer is taken to keep its backlog for a batch.
+	// Idle is the time without progress after which a client is taken to stay as it is, as one does that waits for a batch.
 	Idle = second
 	// Delivery is the time that any message takes to reach a handler. A consumer that takes longer gathers messages.
 	Delivery = 80 * millisecond
@@ -133,6 +137,8 @@ const (
 	Outage = 2 * time.Second
 	// StoreOutage is how long the link to a store is cut. A service may count the errors of connections apart from others.
 	StoreOutage = 7 * time.Second
+	// BurstLatency delays each direction until a burst of sends is over, or for Burst.
+	BurstLatency, Burst = 250 * time.Millisecond, 10 * time.Second
 	// RarestCommit is the longest interval of commits that a kill outlasts.
 	RarestCommit = time.Minute
 	// InARow is the longest time between two checks that share their waits. A longer one would let the case affect a consumer unseen.

@@ -69,6 +69,12 @@ type Topic interface {
 	Nodes() (all, storing *testenv.Broker)
 	// Disturbances returns the faults that make a running consumer give up its partitions.
 	Disturbances(ctx context.Context) []Disturbance
+	// Rejection returns a fault that fails one send with an error that no client retries, and reports whether there is one. A
+	// broker needs none if its clients have timeouts by default, so that other faults make their sends fail.
+	Rejection() (testenv.Fault, bool)
+	// CanFailOver reports whether the cluster has a node to take over from the one that NodeOf returns for a partition.
+	CanFailOver() bool
+	NodeOf(ctx context.Context, partition int) (*testenv.Broker, error)
 	// HoldWrites passes the clients' writes to the topic through a point.
 	HoldWrites(ctx context.Context, p *aim.Point) error
 }
@@ -89,6 +95,8 @@ type Traits struct {
 	Rebalances bool
 	// HashesKeys says that a producer has to keep each key in one partition.
 	HashesKeys bool
+	// SendsSingly says that the producers have no buffer, and make a request for each message.
+	SendsSingly bool
 	// Compacts says that compaction can remove messages, and HasReplicas that each replica may have compacted others.
 	Compacts, HasReplicas bool
 	// DeadLetterTopic is the usual name of the topic for dead letters. MovesDeadLetters says that the broker retries messages

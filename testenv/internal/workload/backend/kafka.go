@@ -2,10 +2,17 @@ package backend
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/broker/kafka/frames"
+	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/framing"
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/kafka"
@@ -120,6 +127,29 @@ func (t *kafkaTopic) Disturbances(ctx context.Context) (all []Disturbance) {
 		all = append(all, Disturbance{Name: "a rebalance", Fault: t.store.Broker.Rebalance(t.Group).For(waits.AtShot), WhileBusy: true})
 	}
 	return append(all, Disturbance{Name: "an eviction", Fault: t.store.Broker.EvictMembers(t.Group)})
+}
+
+func (t *kafkaTopic) Rejection() (testenv.Fault, bool) {
+	broker := t.store.Broker
+	tooLarge := frames.Failure{Key: kmsg.Produce, Code: kerr.MessageTooLarge.Code}
+	// The links count no responses inside TLS that they do not terminate, and a producer with acks=0 gets none.
+	if broker.Before(0, 10) || broker.Answers(tooLarge.Key.Int16()) == 0 {
+		return testenv.Fault{}, false
+	}
+	first := kafka.Frames{Key: tooLarge.Key.Int16(), Nth: 1, Topic: t.Name}
+	steps := hooks.OfKafka(broker).OnFrames(first, "rejected", framing.Edit(tooLarge.Editor(frames.AllPartitions)))
+	return testenv.Fault{Name: "a send is rejected with " + tooLarge.Name(), Apply: steps.Apply, Bites: steps.Proof, Heal: steps.Heal}, true
+}
+
+func (t *kafkaTopic) CanFailOver() bool { return len(t.store.Broker.IDs()) >= 3 }
+
+// NodeOf fails until all replicas are in sync.
+func (t *kafkaTopic) NodeOf(ctx context.Context, partition int) (*testenv.Broker, error) {
+	id, err := t.store.Broker.Leader(ctx, t.Name, partition)
+	if err = errors.Join(err, t.store.Broker.InSync(ctx)); err != nil {
+		return nil, err
+	}
+	return t.store.Broker.Node(id), nil
 }
 
 func (t *kafkaTopic) HoldWrites(ctx context.Context, p *aim.Point) error {

@@ -64,6 +64,12 @@ func (*plain) Survey(context.Context, int, func(store.Record)) (reference.Layout
 
 func (*plain) RecordConfirmations(context.Context, func() (*check.Topic, error)) error { return nil }
 
+func (*plain) NodeOf(context.Context, int) (*testenv.Broker, error) {
+	return nil, errors.ErrUnsupported
+}
+
+func (*plain) Rejection() (testenv.Fault, bool)               { return testenv.Fault{}, false }
+func (*plain) CanFailOver() bool                              { return false }
 func (*plain) Sibling(string) store.Topic                     { return nil }
 func (*plain) Watch(tally.Watcher)                            {}
 func (*plain) Deliveries() Deliveries                         { return Deliveries{} }

@@ -7,6 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/broker/pulsar"
+
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/pulsar/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
@@ -133,6 +135,19 @@ func (t *pulsarTopic) Disturbances(context.Context) []Disturbance {
 		return nil
 	}
 	return []Disturbance{{Name: "an unloading of the topic", Fault: t.store.Broker.Unload(t.store.Partition(0))}}
+}
+
+func (t *pulsarTopic) CanFailOver() bool {
+	_, err := hooks.OfBroker(t.store.Broker).Part(pulsar.Topology{Brokers: 2}.BrokerName(2))
+	return err == nil
+}
+
+func (t *pulsarTopic) NodeOf(ctx context.Context, partition int) (*testenv.Broker, error) {
+	id, err := t.store.Broker.Owner(ctx, t.store.Partition(partition))
+	if err != nil {
+		return nil, err
+	}
+	return t.store.Broker.Node(id), nil
 }
 
 func (t *pulsarTopic) HoldWrites(_ context.Context, p *aim.Point) error {

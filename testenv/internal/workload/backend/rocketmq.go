@@ -39,6 +39,7 @@ func (t *rocketMQTopic) Traits() Traits {
 	traits := t.plain.Traits()
 	traits.Recovery = waits.Hidden
 	traits.RunsAhead = true
+	traits.SendsSingly = true
 	traits.DeadLetterTopic = "%DLQ%" + t.Group
 	traits.MovesDeadLetters = true
 	return traits
@@ -148,6 +149,12 @@ func (t *rocketMQTopic) Mode() Mode {
 // Nodes spares the proxy, after whose restart the consumers of rocketmq-clients stall.
 func (t *rocketMQTopic) Nodes() (all, storing *testenv.Broker) {
 	return t.broker().Broker, t.broker().BrokerNode()
+}
+
+func (t *rocketMQTopic) CanFailOver() bool { return t.Partitions > t.queues }
+
+func (t *rocketMQTopic) NodeOf(_ context.Context, partition int) (*testenv.Broker, error) {
+	return t.broker().Node(1 + partition/t.queues), nil
 }
 
 func (t *rocketMQTopic) HoldWrites(_ context.Context, p *aim.Point) error {
