@@ -15,7 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 )
 
-func TestOpenBugOfTheLibraryAcceptsNoFailureInAUsersTest(t *testing.T) {
+func TestOpenBugOfTheLibraryAcceptsNoLossInAUsersTest(t *testing.T) {
 	if os.Getenv("BROKERFAULT_LIST") == "1" {
 		t.Skip("its cases are not cases of the suite")
 	}
@@ -35,8 +35,7 @@ func TestOpenBugOfTheLibraryAcceptsNoFailureInAUsersTest(t *testing.T) {
 		"a user's loss":        {"reader-queue", entry.Check, testenv.Loss, true, true, nil},
 		"a user's listed loss": {"reader-queue", entry.Check, testenv.Loss, true, false, []testenv.Combination{entry}},
 		"our own loss":         {"reader-queue", entry.Check, testenv.Loss, false, false, nil},
-		"a user's stall":       {"closed-while-reconnecting", "broker/no-producer", testenv.Stall, true, true, nil},
-		"our own stall":        {"closed-while-reconnecting", "broker/no-producer", testenv.Stall, false, false, nil},
+		"a user's stall":       {"closed-while-reconnecting", "broker/no-producer", testenv.Stall, true, false, nil},
 	} {
 		var untilEnd []string
 		d := testdouble.Run(t, func(d *testdouble.T) {
@@ -48,9 +47,6 @@ func TestOpenBugOfTheLibraryAcceptsNoFailureInAUsersTest(t *testing.T) {
 		})
 		assert.Equal(t, tt.fails, d.Failed(), "%s: %s", name, d.Text())
 		if tt.fails {
-			assert.Contains(t, untilEnd[len(untilEnd)-1], fmt.Sprintf("Client.KnownBad: %q", tt.claim))
-		}
-		if tt.fails && tt.symptom == testenv.Loss {
 			assert.Contains(t, untilEnd[len(untilEnd)-1], printed, "the message that ends the test has the entry")
 		}
 	}

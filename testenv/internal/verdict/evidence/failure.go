@@ -27,7 +27,7 @@ var Symptoms = []Symptom{Loss, Duplicates, Order, Phantom, Panic, Incompatible, 
 // Conclusive reports whether one observation proves a bug, because a busy machine cannot cause it.
 func (s Symptom) Conclusive() bool { return s != "" && s != Stall && s != Violation }
 
-// CorruptsData reports whether the symptom is a loss, a duplicate or a phantom. In an episode, only the user can
+// CorruptsData reports whether the symptom is a loss, a duplicate or a phantom. In a user's test, only the user can
 // accept such a failure: the wrapper's own bug may look like an open bug of its library.
 func (s Symptom) CorruptsData() bool { return s == Loss || s == Duplicates || s == Phantom }
 

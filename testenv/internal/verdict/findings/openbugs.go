@@ -11,8 +11,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
 
-// OpenBug is an unfixed bug that a library's main adapter lists in its KnownBad. The library's other adapters need not list it,
-// and the failure of a user's wrapper offers it as an entry.
+// OpenBug is an unfixed bug that a library's main adapter lists in its KnownBad. Suites tolerate it, so that a wrapper's test
+// need not list it, unless it loses, duplicates or invents data.
 type OpenBug struct {
 	// Claim names a suite's claim or a trial.
 	Claim string `json:"claim"`

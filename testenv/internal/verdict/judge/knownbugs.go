@@ -82,7 +82,7 @@ func (j *Judge) entryFor(f evidence.FailedCheck) (evidence.Combination, bool) {
 			return bad, true
 		}
 	}
-	if j.c.OfUser { // A wrapper's own bug can fail the same check as one of its library, and only the user can tell them apart.
+	if j.c.OfUser && f.Symptom.CorruptsData() {
 		return evidence.Combination{}, false
 	}
 	return j.libraryBug(f)
