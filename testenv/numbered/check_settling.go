@@ -121,6 +121,31 @@ func (w *groupWatch) requireCalm() {
 	})
 }
 
+// requireRejoin checks that the rebalance which has begun at a time ends because the members have joined again, and not because
+// the broker has given up waiting for one.
+func (t *Topic) requireRejoin(began time.Time) {
+	t.report.T.Helper()
+	waited, hasEnded := t.await(goal{budget: t.patience(0), every: waits.AtGroup, holds: func() bool {
+		g, _ := t.readGroup(began) // The next check reports a broker that does not respond.
+		return !g.IsRebalancing
+	}})
+	if !hasEnded {
+		t.failForRebalance(poll.Since(began))
+		return
+	}
+	isRemoval := func(e tally.Errors) bool { return e.Code.Name == "UNKNOWN_MEMBER_ID" && e.Since(began).Count() > 0 }
+	wasRemoved := func() bool { return slices.ContainsFunc(t.owners.Leases.Tally().Read().Errors, isRemoval) }
+	// After a short rebalance, that error is one of a client which has left on purpose.
+	if waited < t.scaled(waits.Calm) || !t.awaitThat(waits.Calm, wasRemoved) {
+		return
+	}
+	c := check.ConsumerSettles
+	c.Hint = "end the member's session when the group rebalances, and join again within the rebalance timeout"
+	err := fmt.Errorf("a member of the group %q has not joined again in a rebalance, until the broker removed it", t.groupName)
+	defer t.takeWitness()()
+	t.report.Conclude(c, judge.WithSigns(omission("it has not joined its group again within its rebalance timeout"), err))
+}
+
 // hasShortSessions reports whether the consumer joins again on purpose: the case says so, or it kept doing so until the first
 // fault without making other members rebalance.
 func (t *Topic) hasShortSessions(g backend.Group, size int) bool {

@@ -196,7 +196,11 @@ func (c *crashTest) disturbGroup() {
 		if d.WhileBusy && !c.owners.Judge.HasFailures() {
 			time.AfterFunc(c.scaled(waits.Heartbeat), c.runner.Occupy(c.env.Context()))
 		}
+		began := time.Now()
 		c.inject(d.Name, d.Fault)
+		if d.WhileBusy && !c.owners.Judge.HasFailures() {
+			c.requireRejoin(began) // The next fault would end a rebalance that a member ignores.
+		}
 		c.requireRecovery()
 	}
 }

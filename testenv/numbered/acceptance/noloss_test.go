@@ -168,6 +168,26 @@ func TestRequireNoLossFindsEachBugAndNamesItsCause(t *testing.T) {
 	})
 }
 
+func TestMemberHasToRejoinInARebalance(t *testing.T) {
+	t.Parallel()
+	// A cooperative member keeps consuming while this callback delays its next join.
+	rejoinsAfter := func(delay, timeout time.Duration, tt scriptedCase) scriptedCase {
+		tt.steps = func(c compactedCase) {
+			wait := sync.OnceFunc(func() { poll.Sleep(c.env.Context(), delay) })
+			s := commitsLast
+			s.options = append(slices.Clone(s.options), kgo.RebalanceTimeout(timeout),
+				kgo.OnPartitionsRevoked(func(context.Context, *kgo.Client, map[string][]int32) { wait() }))
+			c.orders.RequireNoLoss(s.start(c, directly(c)))
+		}
+		return tt
+	}
+	runScripted(t, map[string]scriptedCase{
+		"it is slow":              rejoinsAfter(40*time.Second, time.Minute, scriptedCase{}),
+		"the broker removes it":   rejoinsAfter(45*time.Second, 30*time.Second, scriptedCase{fails: "has not joined again"}),
+		"the rebalance continues": rejoinsAfter(4*time.Minute, 5*time.Minute, scriptedCase{fails: "is still pending"}),
+	})
+}
+
 func TestRequireNoLossTakesTheFaultsThatApply(t *testing.T) {
 	t.Parallel()
 	without := func(s style, r route, tt scriptedCase) scriptedCase {

@@ -55,7 +55,8 @@ func (tt scriptedCase) run(t *testing.T, declared ...testenv.Case) {
 	case tt.fails != "":
 		o.RequireVerdict("not recovered", tt.fails)
 		assert.Contains(t, o.Attrs["failed_checks"], seq.When(tt.cause != "", fmt.Sprintf(`"cause":%q`, tt.cause)))
-		requireSameJudgments(t, recorded, !o.HasFailed(check.ProducerResumes.ID)) // That check is a wait.
+		isWait := o.HasFailed(check.ProducerResumes.ID) || o.HasFailed(check.ConsumerSettles.ID)
+		requireSameJudgments(t, recorded, !isWait)
 	default:
 		o.RequireVerdict("recovered", "")
 		assert.Contains(t, o.Attrs["warnings"], tt.warns)
