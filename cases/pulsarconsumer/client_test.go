@@ -133,13 +133,7 @@ func subscribe(topic *pulsarkit.Topic, logName, subscription string) (*subscribe
 
 // gets returns a probe that sends n messages without batching, and waits until the last one is received.
 func (s *subscriber) gets(n int) testenv.Probe {
-	return s.getsFrom(pulsar.ProducerOptions{DisableBatching: true}, n)
-}
-
-// getsFrom is like gets for a producer with these options.
-func (s *subscriber) getsFrom(options pulsar.ProducerOptions, n int) testenv.Probe {
-	options.Topic = s.topic.Name
-	options.SendTimeout = 3 * time.Second
+	options := pulsar.ProducerOptions{Topic: s.topic.Name, DisableBatching: true, SendTimeout: 3 * time.Second}
 	return func(ctx context.Context) error {
 		producer, err := s.client.CreateProducer(options)
 		if err != nil {

@@ -2,6 +2,8 @@ package pulsarconsumer
 
 import (
 	"context"
+	"fmt"
+	"os"
 	"reflect"
 	"testing"
 	"time"
@@ -9,8 +11,8 @@ import (
 	"github.com/apache/pulsar-client-go/pulsar"
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/internal/pulsarkit"
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
 
 // With EnableZeroQueueConsumer, a consumer asks the broker for one message when Receive is called. If the broker
@@ -19,53 +21,27 @@ import (
 func TestWaitingZeroQueueConsumerResumesAfterBrokerWasKilled(t *testing.T) {
 	t.Parallel()
 	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/issues/1330", pulsar.NewClient, zeroQueueKilled)
-
-	// Setup: a consumer without a queue has received a message, and waits in Receive for the next. The option is set by
-	// reflection, so that the tests build with releases that lack it.
-	withoutQueue := func(options *pulsar.ConsumerOptions) bool {
-		option := reflect.ValueOf(options).Elem().FieldByName("EnableZeroQueueConsumer")
-		if option.IsValid() {
-			option.SetBool(true)
-		}
-		return option.IsValid()
-	}
-	if !withoutQueue(new(pulsar.ConsumerOptions)) {
+	if !zeroQueueOption(new(pulsar.ConsumerOptions)).IsValid() {
 		env.Unsupported("pulsar-client-go has consumers without a queue from v0.13.0 on")
 	}
-	orders := pulsarkit.NewTopic(t, env, env.StartPulsar(testenv.PulsarSpec{}))
-	// start subscribes with a new client, and returns the probe "the consumer gets a new message".
-	start := func(logName, subscription string) (testenv.Probe, error) {
-		client, err := pulsarkit.Connect(env, orders.Broker, logName, pulsar.ClientOptions{})
-		if err != nil {
-			return nil, err
-		}
-		options := pulsar.ConsumerOptions{Topic: orders.Name, SubscriptionName: subscription}
-		withoutQueue(&options)
-		consumer, err := client.Subscribe(options)
-		if err != nil {
-			return nil, err
-		}
-		started := subscriber{pulsarkit.Consume(env, consumer, consumer.Ack), orders, client}
-		return started.getsFrom(pulsar.ProducerOptions{}, 1), nil
-	}
-	getsMessage, err := start("client", "billing")
-	require.NoError(t, err)
-	env.Witness("a fresh consumer gets a message", func(ctx context.Context) error {
-		freshGetsMessage, err := start("witness", env.UniqueName("witness"))
-		if err != nil {
-			return err
-		}
-		return freshGetsMessage(ctx)
-	})
 
-	env.Within("the consumer gets a message before the fault", 10*time.Second, getsMessage)
+	// Setup: a program without a queue prints each message, and waits in Receive for the next.
+	broker := env.StartPulsar(testenv.PulsarSpec{})
+	orders := numbered.NewTopic(env, broker, numbered.Spec{})
+	self, err := os.Executable()
+	require.NoError(t, err)
+	billing := env.RunProgram(testenv.ProgramSpec{
+		Command: []string{self, zeroQueueCommand, broker.ServiceURL(), orders.Name, orders.Group},
+	})
+	orders.ReadResults(numbered.FromOutput(billing))
+	env.Witness("a fresh consumer gets a message", freshReceives(t, env, broker, orders))
+	orders.Feed()
 
 	// Fault: the broker is killed and restarted.
-	killed := env.Inject(orders.Broker.Kill())
-	killed.Heal()
+	env.Inject(broker.Kill()).Heal()
 
-	// Expectation: the same consumer gets three new messages within 30 s.
-	env.Recovers("the same consumer gets the next message", 30*time.Second, testenv.InARow(3, getsMessage))
+	// Expectation: the same process gets new messages within 30 s.
+	orders.RequireHandled(30 * time.Second)
 }
 
 var zeroQueueKilled = testenv.Case{
@@ -74,10 +50,45 @@ var zeroQueueKilled = testenv.Case{
 	Shares: true,
 	Cohort: "killed",
 	KnownBad: []testenv.Combination{{
-		Client: "v0.16.0", Fails: "the same consumer gets the next message",
-		Evidence: "no message arrives within 30 s; a fresh consumer gets one",
-		Symptom:  testenv.Stall,
-		Versions: ">=v0.16.0 <v0.17.0",
+		Client: "v0.16.0", Versions: ">=v0.16.0 <v0.17.0", Check: "consumer/complete", Symptom: testenv.Stall,
+		Evidence: "the consumer reconnects, and asks for no message within 30 s",
 	}},
 	KnownGood: []testenv.Combination{{Client: "v0.17.0"}, {Client: "v0.21.0"}},
+}
+
+// zeroQueueCommand is the first argument that turns the test binary into the program. A main package would be built with
+// this module's go.mod, and not with the release of the client that is under test.
+const zeroQueueCommand = "consume-without-queue"
+
+func init() {
+	if len(os.Args) == 5 && os.Args[1] == zeroQueueCommand {
+		panic(consumeWithoutQueue(os.Args[2], os.Args[3], os.Args[4]))
+	}
+}
+
+// consumeWithoutQueue prints and acknowledges each message. It returns only after an error.
+func consumeWithoutQueue(url, topic, subscription string) error {
+	client, err := pulsar.NewClient(pulsar.ClientOptions{URL: url})
+	if err != nil {
+		return err
+	}
+	options := pulsar.ConsumerOptions{Topic: topic, SubscriptionName: subscription}
+	zeroQueueOption(&options).SetBool(true)
+	consumer, err := client.Subscribe(options)
+	if err != nil {
+		return err
+	}
+	for {
+		m, err := consumer.Receive(context.Background())
+		if err != nil {
+			return err
+		}
+		fmt.Println(string(m.Payload()))
+		_ = consumer.Ack(m) // The broker delivers the message again if this fails.
+	}
+}
+
+// zeroQueueOption uses reflection, because the package has to compile with releases that lack the option.
+func zeroQueueOption(options *pulsar.ConsumerOptions) reflect.Value {
+	return reflect.ValueOf(options).Elem().FieldByName("EnableZeroQueueConsumer")
 }
