@@ -60,6 +60,21 @@ func newDirectClient(kafka *testenv.Kafka, options ...kgo.Opt) (*kgo.Client, err
 	return kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(kafka.Addresses()...), kgo.Dialer(dial)}, options...)...)
 }
 
+// consumerOf returns the main function of a service that reads a topic without a group, and reports each record to it.
+func consumerOf(env *testenv.Env, kafka *testenv.Kafka, topic *numbered.Topic, options ...kgo.Opt) func(context.Context) error {
+	return func(ctx context.Context) error {
+		client, err := kgo.NewClient(append(franzkit.Options(env, kafka, "client", options...), kgo.ConsumeTopics(topic.Name))...)
+		if err != nil {
+			return err
+		}
+		defer client.Close()
+		for ctx.Err() == nil {
+			client.PollFetches(ctx).EachRecord(func(r *kgo.Record) { topic.Handled(r.Value) })
+		}
+		return nil
+	}
+}
+
 // handleAll polls a client until the test ends, and reports each record to the topic's checks. In a share group, each
 // poll accepts the records of the previous one.
 func handleAll(env *testenv.Env, client *kgo.Client, topic *numbered.Topic) {
@@ -71,9 +86,9 @@ func handleAll(env *testenv.Env, client *kgo.Client, topic *numbered.Topic) {
 }
 
 // freshReads returns the probe "a fresh consumer reads the first record that remains".
-func freshReads(topic *franzkit.Topic, options ...kgo.Opt) testenv.Probe {
+func freshReads(env *testenv.Env, kafka *testenv.Kafka, topic string, options ...kgo.Opt) testenv.Probe {
 	reads := func(client *kgo.Client) testenv.Probe {
 		return func(ctx context.Context) error { return client.PollRecords(ctx, 1).Err() }
 	}
-	return topic.Fresh(reads, append([]kgo.Opt{kgo.ConsumeTopics(topic.Name)}, options...)...)
+	return franzkit.Fresh(env, kafka, reads, append([]kgo.Opt{kgo.ConsumeTopics(topic)}, options...)...)
 }

@@ -64,7 +64,7 @@ func TestConsumerDetectsATruncationWhileMetadataHasNoEpoch(t *testing.T) {
 	omitted.Heal()
 
 	// Expectation: the consumer resumes, and has also read the record at the reused offset.
-	env.Witness("a fresh consumer reads the topic", freshReads(orders))
+	env.Witness("a fresh consumer reads the topic", freshReads(env, kafka, orders.Name))
 	env.Recovers("the same consumer reads again", 30*time.Second, reads("later"))
 	env.Named("consumer/detects-truncation").Check("it has read the record that reuses an offset", func(ctx context.Context) error {
 		return testenv.WithSymptom(testenv.Loss, c.HasRead("reuses the offset")(ctx))

@@ -3,13 +3,15 @@ package kafkaconsumer
 import (
 	"context"
 	"errors"
+	"strconv"
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brokerfault/brokerfault/internal/franzkit"
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
 
 // With the Rack option, a consumer fetches from the replica in its own rack (KIP-392). If the broker of that replica
@@ -20,21 +22,19 @@ func TestConsumerResumesAfterItsNearestReplicaIsKilled(t *testing.T) {
 	env := testenv.Incident(t, "https://github.com/twmb/franz-go/blob/v1.22.4/CHANGELOG.md", kgo.NewClient, nearestKilled)
 
 	// Setup: three brokers are in three racks, and the consumer fetches from the follower in its rack.
-	const leader, nearest, other = 1, 2, 3
 	kafka := env.StartKafka(testenv.KafkaSpec{
-		Brokers: 3,
-		Config:  map[string]string{"replica.selector.class": "org.apache.kafka.common.replica.RackAwareReplicaSelector"},
-		BrokerConfig: map[int]map[string]string{
-			leader: {"broker.rack": "a"}, nearest: {"broker.rack": "b"}, other: {"broker.rack": "c"},
-		},
+		Brokers:      3,
+		Config:       map[string]string{"replica.selector.class": "org.apache.kafka.common.replica.RackAwareReplicaSelector"},
+		BrokerConfig: map[int]map[string]string{1: {"broker.rack": "1"}, 2: {"broker.rack": "2"}, 3: {"broker.rack": "3"}},
 	})
-	orders := franzkit.NewTopic(t, env, kafka, leader, nearest, other)
-	producer := orders.NewClient("producer")
-	consumer := orders.NewConsumer("client", kgo.Rack("b"))
-
-	env.Within("a record is sent", 10*time.Second, franzkit.Sends(producer, "first"))
-	env.Within("the consumer reads it", 10*time.Second, consumer.HasRead("first"))
-	env.Within("the leader has sent the consumer to the nearest replica", 10*time.Second, func(context.Context) error {
+	orders := numbered.NewTopic(env, kafka, numbered.Spec{})
+	leader, err := kafka.Leader(env.Context(), orders.Name, 0)
+	require.NoError(t, err)
+	nearest := leader%3 + 1
+	rack := kgo.Rack(strconv.Itoa(nearest))
+	env.RunService(consumerOf(env, kafka, orders, rack))
+	orders.Feed()
+	env.Within("the leader has sent the consumer to the nearest replica", 20*time.Second, func(context.Context) error {
 		if env.Log("client").Count("returned preferred replicas") == 0 {
 			return errors.New("it still reads from the leader")
 		}
@@ -43,27 +43,19 @@ func TestConsumerResumesAfterItsNearestReplicaIsKilled(t *testing.T) {
 
 	// Fault: that follower is killed, and stays down.
 	env.Inject(kafka.Node(nearest).Kill().Lasting())
-	env.WitnessUnderFault("a fresh consumer of the same rack reads", freshReads(orders, kgo.Rack("b")))
+	env.WitnessUnderFault("a fresh consumer of the same rack reads", freshReads(env, kafka, orders.Name, rack))
 
-	// Expectation: the same consumer reads the next record from another replica within 30 s.
-	env.Within("the next record is sent", 20*time.Second, franzkit.Sends(producer, "next"))
-	env.Recovers(consumerReadsNext, 30*time.Second, consumer.HasRead("next"))
+	// Expectation: the same consumer reads the next records from another replica within 30 s.
+	orders.RequireHandled(30 * time.Second)
 }
 
 var nearestKilled = testenv.Case{
 	Name:  "kafkaconsumer/nearest-killed",
 	Claim: "a consumer that fetches from the replica in its rack switches to another replica when that broker is killed",
-	KnownBad: []testenv.Combination{
-		{
-			Client: "v1.22.3", Fails: consumerReadsNext, Evidence: staysWithKilledBroker, Symptom: testenv.Stall,
-			Versions: ">=v1.22.2 <v1.22.4",
-		},
-	},
+	KnownBad: []testenv.Combination{{
+		Client: "v1.22.3", Versions: ">=v1.22.2 <v1.22.4", Check: "consumer/complete", Symptom: testenv.Stall,
+		Evidence: "nothing is read for 30 s: the client stays with the killed broker",
+	}},
 	KnownGood: []testenv.Combination{{Client: "v1.22.4"}},
 	Shares:    true,
 }
-
-const (
-	consumerReadsNext     = "the same consumer reads the next record"
-	staysWithKilledBroker = "nothing is read for 30 s: the client stays with the killed broker"
-)

@@ -1,17 +1,14 @@
 package kafkaconsumer
 
 import (
-	"context"
-	"errors"
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brokerfault/brokerfault/internal/franzkit"
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
 
 // Retention does not wait for a consumer that is cut off, so the consumer's offset can fall out of range. franz-go from
@@ -22,59 +19,39 @@ func TestConsumerReadsRemainingRecordsAfterRetentionDeletedItsPosition(t *testin
 	t.Parallel()
 	env := testenv.Incident(t, "https://github.com/twmb/franz-go/pull/1416", kgo.NewClient, retention)
 
-	// Setup: a consumer has read the first record of a topic.
+	// Setup: a consumer has caught up. The topic is not fed, because a record with the right time would hide the bug.
 	kafka := env.StartKafka(testenv.KafkaSpec{})
-	orders := franzkit.NewTopic(t, env, kafka)
-	producer := orders.NewClient("producer")
-	consumer := orders.NewConsumer("client", kgo.FetchMaxWait(500*time.Millisecond)) // The fetch to be held comes soon.
-	env.Witness("a fresh consumer reads it", freshReads(orders))
+	orders := numbered.NewTopic(env, kafka, numbered.Spec{})
+	env.RunService(consumerOf(env, kafka, orders))
+	env.Witness("a fresh consumer reads the remaining record", freshReads(env, kafka, orders.Name))
+	orders.Append(1)
+	orders.RequireHandled(20 * time.Second)
+	producer, err := newDirectClient(kafka, kgo.DefaultProduceTopic(orders.Name))
+	require.NoError(t, err)
+	env.CloseAtEnd("the producer", producer.Close)
 
-	now := time.Now()
-	env.Within("a record is sent", 10*time.Second, sendsAt(producer, "read", now))
-	env.Within("the consumer reads it", 10*time.Second, consumer.HasRead("read"))
-
-	// Fault: the consumer's fetches are held. Meanwhile two records arrive, and all but the last are deleted. The last
-	// one is backdated by a minute, so that it is older than the record that the consumer has read.
-	held := env.Inject(kafka.Hold(testenv.KafkaRequests(kmsg.Fetch.Int16())))
-	env.Within("a record is sent that will be deleted", 10*time.Second, sendsAt(producer, "deleted", now))
-	slow := now.Add(-time.Minute)
-	env.Within("a backdated record is sent, which will remain", 10*time.Second, sendsAt(producer, "left", slow))
-	env.Within("the others are deleted", 10*time.Second, func(ctx context.Context) error {
-		return deleteFirst(ctx, producer, orders.Name, 2)
-	})
-	held.Heal()
+	// Fault: while the consumer is cut off, its next record expires. The one after that is backdated by an hour.
+	outage := env.Inject(kafka.Cut())
+	orders.Append(1)
+	env.Inject(kafka.ExpireRecords(orders.Name))
+	require.NoError(t, orders.Send(func(value []byte) error {
+		return producer.ProduceSync(env.Context(), &kgo.Record{Value: value, Timestamp: time.Now().Add(-time.Hour)}).FirstErr()
+	}))
+	outage.Heal()
 
 	// Expectation: the same consumer reads the backdated record within 20 s.
-	env.Recovers(readsRemaining, 20*time.Second, consumer.HasRead("left"))
+	orders.RequireHandled(20 * time.Second)
 }
 
 var retention = testenv.Case{
 	Name:  "kafkaconsumer/retention",
 	Claim: "a consumer whose next records were deleted while it could not fetch reads the remaining records",
 	KnownBad: []testenv.Combination{
-		{Client: "v1.15.3", Fails: readsRemaining, Evidence: skipsRemaining, Symptom: testenv.Stall, Versions: ">=v1.15.3 <v1.21.7"},
-		{Client: "v1.21.6", Fails: readsRemaining, Evidence: skipsRemaining, Symptom: testenv.Stall},
+		{Client: "v1.15.3", Check: "consumer/complete", Symptom: testenv.Loss, Evidence: skipsRemaining, Versions: ">=v1.15.3 <v1.21.7"},
+		{Client: "v1.21.6", Check: "consumer/complete", Symptom: testenv.Loss, Evidence: skipsRemaining},
 	},
 	KnownGood:  []testenv.Combination{{Client: "v1.21.7"}, {Client: "v1.22.3"}, {Client: "v1.22.4"}},
 	Concurrent: true,
 }
 
-const (
-	readsRemaining = "the same consumer reads the record that is left"
-	skipsRemaining = "the record is not read for 20 s; a fresh consumer reads it"
-)
-
-// sendsAt returns the probe "a record with this timestamp is acknowledged".
-func sendsAt(producer *kgo.Client, value string, at time.Time) testenv.Probe {
-	return func(ctx context.Context) error {
-		return producer.ProduceSync(ctx, &kgo.Record{Value: []byte(value), Timestamp: at}).FirstErr()
-	}
-}
-
-// deleteFirst deletes the first n records of a topic with one partition, as retention does.
-func deleteFirst(ctx context.Context, client *kgo.Client, topic string, n int64) error {
-	var before kadm.Offsets
-	before.AddOffset(topic, 0, n, -1)
-	deleted, err := kadm.NewClient(client).DeleteRecords(ctx, before)
-	return errors.Join(err, deleted[topic][0].Err)
-}
+const skipsRemaining = "the consumer resumes after the backdated record"
