@@ -14,6 +14,7 @@ import (
 	"github.com/brokerfault/brokerfault/internal/rocketmqkit"
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
 
 func TestMain(m *testing.M) {
@@ -41,16 +42,24 @@ func fails(send testenv.Probe) testenv.Probe {
 	}
 }
 
-// beginsAtOffsetZero returns the probe "the first message that the consumer receives is the first of its queue".
-func beginsAtOffsetZero(consumer rmq.SimpleConsumer) testenv.Probe {
+// handleAll starts a consumer of a numbered topic, which reports and acknowledges each message until the test ends.
+func handleAll(t *testing.T, env *testenv.Env, broker *testenv.RocketMQ, orders *numbered.Topic) {
+	t.Helper()
+	consumer := startConsumer(t, env, rocketmqkit.ExistingTopic(env, broker, orders.Name), orders.Group)
+	rocketmqkit.Consume(env, consumer, 32, 10*time.Second, func(m *rmq.MessageView) { orders.Handled(m.GetBody()) })
+}
+
+// resetsTo returns the probe "the topic's group is reset to this offset". It can fail directly after an append, because the
+// broker acknowledges a message before it adds it to the queue.
+func resetsTo(env *testenv.Env, broker *testenv.RocketMQ, orders *numbered.Topic, offset int) testenv.Probe {
 	return func(ctx context.Context) error {
-		messages, err := consumer.Receive(ctx, 1, time.Minute)
-		if len(messages) == 0 {
-			return errors.Join(errors.New("the consumer has received nothing"), err)
+		if err := rocketmqkit.ExistingTopic(env, broker, orders.Name).ResetOffset(ctx, orders.Group, offset); err != nil {
+			return err
 		}
-		if first := messages[0].GetOffset(); first != 0 {
-			return testenv.Permanent(testenv.WithSymptom(testenv.Loss, fmt.Errorf("it begins at offset %d, not 0", first)))
+		at, err := broker.ConsumerOffset(ctx, orders.Group, orders.Name, 0)
+		if err == nil && at != int64(offset) {
+			return fmt.Errorf("the group is at offset %d", at)
 		}
-		return nil
+		return err
 	}
 }

@@ -7,8 +7,8 @@ import (
 	rmq "github.com/apache/rocketmq-clients/golang/v5"
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/internal/rocketmqkit"
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
 
 // The broker keeps an offset reset pending until the group's next receive. In 5.2.0, deleting the group with its offsets
@@ -19,29 +19,21 @@ func TestRecreatedGroupDoesNotInheritOffsetReset(t *testing.T) {
 
 	// Setup: a topic has ten messages, which its group has not consumed.
 	broker := env.StartRocketMQ(testenv.RocketMQSpec{})
-	topic := rocketmqkit.NewTopic(t, env, broker, testenv.RocketMQTopic{})
-	group := topic.NewGroup(t, testenv.RocketMQGroup{})
-	send := topic.Sends(topic.NewProducer(t))
-	for range 10 {
-		require.NoError(t, send(env.Context()))
-	}
+	orders := numbered.NewTopic(env, broker, numbered.Spec{})
+	orders.Append(10)
 
 	// Trigger: the group is reset to offset 5, deleted with its offsets, and created again.
-	const skipped = 5
 	const deleteGroup = 207 // DELETE_SUBSCRIPTIONGROUP in RequestCode.java
-	require.NoError(t, topic.ResetOffset(env.Context(), group, skipped))
-	at, err := broker.ConsumerOffset(env.Context(), group, topic.Name, 0)
-	require.NoError(t, err)
-	require.EqualValues(t, skipped, at, "the offset after the reset")
-	_, err = broker.Admin(env.Context(), deleteGroup, testenv.RocketMQCommand{Fields: map[string]string{
-		"groupName": group, "cleanOffset": "true",
+	env.Within("the group is reset", 10*time.Second, resetsTo(env, broker, orders, 5))
+	_, err := broker.Admin(env.Context(), deleteGroup, testenv.RocketMQCommand{Fields: map[string]string{
+		"groupName": orders.Group, "cleanOffset": "true",
 	}})
 	require.NoError(t, err)
-	require.NoError(t, broker.CreateGroup(env.Context(), testenv.RocketMQGroup{Name: group}))
+	require.NoError(t, broker.CreateGroup(env.Context(), testenv.RocketMQGroup{Name: orders.Group}))
 
-	// Expectation: the new group begins with the first message. A new group begins at offset 0 while that message is in
-	// memory.
-	env.Within(beginsAtStart, 20*time.Second, beginsAtOffsetZero(startConsumer(t, env, topic, group)))
+	// Expectation: the new group gets all ten. A new group begins at offset 0 while that message is in memory.
+	handleAll(t, env, broker, orders)
+	orders.RequireHandled(20 * time.Second)
 }
 
 var groupRecreated = testenv.Case{
@@ -51,10 +43,8 @@ var groupRecreated = testenv.Case{
 	NoFault:    true,
 	Concurrent: true,
 	KnownBad: []testenv.Combination{{
-		Broker: "5.2.0", Fails: beginsAtStart, Symptom: testenv.Loss,
+		Broker: "5.2.0", Check: "consumer/complete", Symptom: testenv.Loss,
 		Evidence: "the new group skips the five messages below the offset to which the former group was reset",
 	}},
 	KnownGood: []testenv.Combination{{Broker: "5.5.1"}},
 }
-
-const beginsAtStart = "the new group begins with the first message"
