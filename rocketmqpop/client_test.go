@@ -1,6 +1,7 @@
 package rocketmqpop
 
 import (
+	"context"
 	"os"
 	"testing"
 
@@ -41,12 +42,33 @@ func (f *fixture) keepLog() {
 	})
 }
 
-// push starts a push consumer, whose listener decides whether a message was consumed.
-func (f *fixture) push(t *testing.T, endpoint, group string, listen func(*rmq.MessageView) rmq.ConsumerResult) {
-	t.Helper()
-	consumer, err := rmq.NewPushConsumer(f.topic.Via(endpoint).Config(group),
-		rmq.WithPushSubscriptionExpressions(f.topic.Subscription()),
+// listener decides whether a message was consumed.
+type listener = func(*rmq.MessageView) rmq.ConsumerResult
+
+func newPushConsumer(topic *rocketmqkit.Topic, group string, listen listener) (rmq.PushConsumer, error) {
+	return rmq.NewPushConsumer(topic.Config(group), rmq.WithPushSubscriptionExpressions(topic.Subscription()),
 		rmq.WithPushMessageListener(&rmq.FuncMessageListener{Consume: listen}))
+}
+
+// pushService returns the main function of a service with a push consumer.
+func pushService(topic *rocketmqkit.Topic, group string, listen listener) func(context.Context) error {
+	return func(ctx context.Context) error {
+		consumer, err := newPushConsumer(topic, group, listen)
+		if err != nil {
+			return err
+		}
+		if err := consumer.Start(); err != nil {
+			return err
+		}
+		<-ctx.Done()
+		return consumer.GracefulStop()
+	}
+}
+
+// push starts a push consumer.
+func (f *fixture) push(t *testing.T, endpoint, group string, listen listener) {
+	t.Helper()
+	consumer, err := newPushConsumer(f.topic.Via(endpoint), group, listen)
 	require.NoError(t, err)
 	rocketmqkit.Start(f.env, pushConsumer, consumer)
 }

@@ -2,16 +2,10 @@ package rocketmqpop
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"testing"
 	"time"
-
-	v2 "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	"github.com/brokerfault/brokerfault/testenv"
 )
@@ -51,19 +45,6 @@ const (
 	someEmpty   = "some of the 1080 concurrent retries get an empty response"
 )
 
-// retryStorm has the results of concurrent retries.
-type retryStorm struct {
-	fixture   *fixture
-	popper    *popper
-	request   popRequest
-	responses [][]*v2.Message
-	empty     int
-	// timedOut is how many retries had no response ten seconds after the end of their poll.
-	timedOut      int
-	maxConcurrent int
-	errs          error
-}
-
 // retryRounds are rounds of concurrent retries. The test of the upstream fix used rounds of 16; on a fast machine only
 // larger rounds collide.
 var retryRounds = []struct{ rounds, concurrency int }{{5, 16}, {5, 200}}
@@ -87,58 +68,17 @@ func runRetryStorm(t *testing.T, env *testenv.Env, o fixtureSpec) *retryStorm {
 			}
 			return c.errs
 		},
-		Bites: func(context.Context) error {
-			if c.maxConcurrent < 2 {
-				return errors.New("no two retries have overlapped")
-			}
-			return nil
-		},
+		Bites:       c.haveOverlapped,
 		BitesWithin: 2 * time.Minute, // enough for rounds in which retries get no response
 	})
-	env.RecordCount("retries", len(c.responses))
-	env.RecordCount("empty_answers", c.empty)
-	env.RecordCount("unanswered", c.timedOut)
+	c.recordCounts()
 	return c
 }
 
-// round sends this many concurrent retries, and waits for their responses.
-func (c *retryStorm) round(ctx context.Context, concurrency int) {
-	var (
-		all     sync.WaitGroup
-		start   = make(chan struct{})
-		mu      sync.Mutex
-		running int
-	)
-	for range concurrency {
-		all.Go(func() {
-			<-start
-			mu.Lock()
-			running++
-			c.maxConcurrent = max(c.maxConcurrent, running)
-			mu.Unlock()
-			got, err := c.popper.pop(ctx, c.request)
-			mu.Lock()
-			defer mu.Unlock()
-			running--
-			c.responses = append(c.responses, got)
-			switch {
-			case status.Code(err) == codes.DeadlineExceeded:
-				c.timedOut++
-			case err != nil:
-				c.errs = errors.Join(c.errs, err)
-			case len(got) == 0:
-				c.empty++
-			}
-		})
-	}
-	close(start)
-	all.Wait()
-}
-
 // check requires that every response has the same messages, each in its first delivery.
-func (c *retryStorm) check(context.Context) error {
-	if c.empty > 0 {
-		return fmt.Errorf("%d of %d retries with one attempt ID got an empty response", c.empty, len(c.responses))
+func (c *retryStorm) check(ctx context.Context) error {
+	if err := c.noneIsEmpty(ctx); err != nil {
+		return err
 	}
 	if c.timedOut > 0 {
 		return fmt.Errorf("%d of %d retries with one attempt ID got no response", c.timedOut, len(c.responses))

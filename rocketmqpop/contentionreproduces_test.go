@@ -1,8 +1,6 @@
 package rocketmqpop
 
 import (
-	"context"
-	"fmt"
 	"testing"
 	"time"
 
@@ -20,13 +18,7 @@ func TestConcurrentRetriesGetEmptyResponsesReproduces(t *testing.T) {
 	c := runRetryStorm(t, env, fixtureSpec{spec: testenv.RocketMQSpec{Version: knownBadBroker}})
 
 	// Expectation: at least one retry has got an empty response, and a later retry still gets both messages.
-	env.Recovers("some retries got an empty response", 30*time.Second,
-		testenv.NoRetry(func(context.Context) error {
-			if c.empty == 0 {
-				return fmt.Errorf("none of %d retries got an empty response", len(c.responses))
-			}
-			return nil
-		}))
+	env.Recovers("some retries got an empty response", 30*time.Second, testenv.NoRetry(c.someAreEmpty))
 	c.finish()
 }
 

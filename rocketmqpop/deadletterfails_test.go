@@ -1,15 +1,16 @@
 package rocketmqpop
 
 import (
-	"context"
-	"fmt"
+	"strings"
 	"testing"
 	"time"
 
 	rmq "github.com/apache/rocketmq-clients/golang/v5"
-	v2 "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
+	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/rocketmqkit"
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
 
 // When a message has used up its retries, a FIFO push consumer forwards it to the dead-letter queue. If that call
@@ -19,26 +20,30 @@ func TestFailedForwardToDeadLetterQueueIsRetried(t *testing.T) {
 	t.Parallel()
 	env := testenv.Incident(t, "https://github.com/apache/rocketmq-clients/issues/1266", rmq.NewPushConsumer, forwardFails)
 
-	// Setup: a push consumer consumes a FIFO queue through a relay. Odd messages are never consumed; each is delivered
-	// twice at most.
-	f := newFixture(t, env, fixtureSpec{retries: 1})
-	relay, got := f.pushBehindRelay(t, func(n, _ int) bool { return n%2 == 0 })
-	sender := newPopper(t, f, f.broker.Endpoint())
-	for i, rule := range failing(t, "ForwardMessageToDeadLetterQueue", &v2.ForwardMessageToDeadLetterQueueResponse{Status: internalError}) {
-		n := 1 + 2*i
+	// Setup: a push consumer of a FIFO queue rejects every tenth message, which is delivered twice at most.
+	broker := env.StartRocketMQ(testenv.RocketMQSpec{Config: popKV, ProxyConfig: proxySettings})
+	broker.Intercept()
+	isPoison := func(number string) bool { return strings.HasSuffix(number, "0") }
+	orders := numbered.NewTopic(env, broker, numbered.Spec{FIFO: true, Poison: isPoison, ExactlyOnce: true})
+	group := testenv.RocketMQGroup{Name: orders.Group, Orderly: true, MaxRetries: 1, Backoff: 100 * time.Millisecond}
+	require.NoError(t, broker.CreateGroup(env.Context(), group))
+	topic := rocketmqkit.ExistingTopic(env, broker, orders.Name)
+	env.RunService(pushService(topic, orders.Group, func(m *rmq.MessageView) rmq.ConsumerResult {
+		if isPoison(string(m.GetBody())) {
+			return rmq.FAILURE
+		}
+		orders.Handled(m.GetBody())
+		return rmq.SUCCESS
+	}))
+	orders.Feed()
 
-		// Fault: one forward fails, first with a gRPC error, and then with an error in the proxy's response.
-		env.Inject(relay.Fault("a forward to the dead-letter queue fails", rule, func(ctx context.Context) error {
-			return sender.send(ctx, n)
-		}))
+	// Fault: one forward fails with a gRPC error, and another with an error in the proxy's response.
+	forward := testenv.RocketMQRequests("ForwardMessageToDeadLetterQueue").Only(1)
+	env.Inject(broker.Fail(forward, "UNAVAILABLE")).Heal()
+	env.Inject(broker.Fail(forward, "INTERNAL_SERVER_ERROR")).Heal()
 
-		// Expectation: the next message is consumed, and the failed one is in the dead-letter queue, once.
-		f.sends(sender, n+1)
-		env.Recovers("the message behind it is consumed", 20*time.Second, got.upTo(n+2))
-		env.Recovers("it is in the dead-letter queue", 20*time.Second, f.dead(int64(1+i)))
-		env.Recovers("the queue is at its end", 20*time.Second, f.allConsumed)
-	}
-	env.Holds("each failed message is in the dead-letter queue once", 2*time.Second, f.dead(2))
+	// Expectation: all other messages are handled, and each rejected one is in the dead-letter queue, once.
+	orders.RequireHandled(20 * time.Second)
 }
 
 var forwardFails = testenv.Case{
@@ -46,25 +51,8 @@ var forwardFails = testenv.Case{
 	Claim:      "a message whose forwarding to the dead-letter queue failed once arrives there exactly once, and the queue resumes",
 	Concurrent: true,
 	KnownBad: []testenv.Combination{{
-		Client:   "v5.1.3",
+		Client: "v5.1.3", Versions: ">=v5.1.3 <v5.1.4", Check: "consumer/dead-letter", Symptom: testenv.Loss,
 		Evidence: "the message does not reach the dead-letter queue within 20 s, because the client retries with an acknowledgement",
-		Fails:    "it is in the dead-letter queue",
-		Symptom:  testenv.Stall,
-		Versions: ">=v5.1.3 <v5.1.4",
 	}},
 	KnownGood: []testenv.Combination{{Client: "v5.1.4"}},
-}
-
-// dead returns the probe "the group's dead-letter queue has got this many messages".
-func (f *fixture) dead(want int64) testenv.Probe {
-	return func(ctx context.Context) error {
-		end, err := f.broker.MaxOffset(ctx, "%DLQ%"+f.group, 0)
-		if err != nil {
-			return err
-		}
-		if end != want {
-			return fmt.Errorf("the dead-letter queue has had %d messages", end)
-		}
-		return nil
-	}
 }

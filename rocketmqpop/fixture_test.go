@@ -30,8 +30,6 @@ type fixtureSpec struct {
 	withoutKV bool
 	// normal selects a topic and a group without order.
 	normal bool
-	// retries is how often a message is redelivered to the group; zero means 16.
-	retries int
 }
 
 // popKV makes the broker keep popped messages in its key-value store, as in the incident.
@@ -92,7 +90,7 @@ func newFixture(t *testing.T, env *testenv.Env, o fixtureSpec) *fixture {
 		kind = "NORMAL"
 	}
 	f.topic = rocketmqkit.NewTopic(t, env, f.broker, testenv.RocketMQTopic{Type: kind})
-	f.group = f.topic.NewGroup(t, testenv.RocketMQGroup{Orderly: f.fifo, MaxRetries: o.retries, Backoff: time.Second})
+	f.group = f.topic.NewGroup(t, testenv.RocketMQGroup{Orderly: f.fifo, Backoff: time.Second})
 	return f
 }
 

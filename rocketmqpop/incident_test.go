@@ -2,7 +2,6 @@ package rocketmqpop
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"testing"
 	"time"
@@ -24,28 +23,22 @@ func TestRetryAfterLostAnswerUnblocksQueue(t *testing.T) {
 	t.Parallel()
 	env := testenv.Incident(t, "https://github.com/apache/rocketmq/issues/10827", testenv.NoClient, lostResponse)
 
-	// Setup: a broker with PopKv (popConsumerKVServiceEnable) has one FIFO queue, and a group that consumes it in
-	// order.
-	c := newCollision(t, newFixture(t, env, fixtureSpec{}))
+	// Setup: a broker with PopKv (popConsumerKVServiceEnable) has a FIFO queue with the messages 0 and 1.
+	f := newFixture(t, env, fixtureSpec{})
+	f.broker.Intercept()
+	p := newPopper(t, f, f.broker.Endpoint())
+	f.sends(p, 0, 1)
 
-	// Faults: the response with messages 0 and 1 is lost, and the retries of that pop compete for the lock.
-	env.Inject(c.losePopResponse())
-	env.Inject(c.retryConcurrently())
-	c.recordCounts()
+	// Faults: the response with both messages is lost, and the retries of that pop compete for the lock.
+	env.Inject(f.losePop(p)).Heal()
+	retries := &retryStorm{fixture: f, popper: p, request: lostPop}
+	env.Inject(retries.collide())
 
-	// Expectation: no retry got an empty response. There is nothing to wait for, because one such response already
-	// blocks the queue.
-	env.Recovers(retryFinds, 5*time.Second, testenv.NoRetry(func(context.Context) error {
-		if c.empty > 0 {
-			return fmt.Errorf("%d of %d colliding retries got an empty response, so the client takes a new attempt ID",
-				c.empty, c.retries)
-		}
-		return nil
-	}))
-	// One more retry then has a deadline of 5 s to get both messages and to acknowledge them.
-	retry := popRequest{attempt: lostPop.attempt}
-	env.Within("the lost messages are acknowledged", 5*time.Second, testenv.NoRetry(c.popper.finds(retry, 0, 1)))
-	c.requireResumed()
+	// Expectation: each retry has got the messages, because a single empty response blocks the queue. Once they are
+	// acknowledged, the queue continues.
+	env.Check(retryFinds, retries.noneIsEmpty)
+	env.Recovers("the lost messages are acknowledged", 5*time.Second, testenv.NoRetry(p.finds(lostPop, 0, 1)))
+	f.requireResumed(p)
 }
 
 var lostResponse = testenv.Case{
@@ -69,80 +62,36 @@ const (
 // lostPop is the pop whose response is lost. Its retries are the same request.
 var lostPop = popRequest{attempt: "lost", invisible: 10 * time.Second}
 
-// collision has the clients of the incident, and counts the retries.
-type collision struct {
-	*fixture
-	// popper is a raw gRPC client of the broker's proxy. relayed is another, whose responses the relay can drop.
-	popper, relayed *popper
-	relay           *testenv.Relay
-	// empty is how many of the retries got no message.
-	retries, empty int
-}
-
-// newCollision connects the clients, and sends the messages with the numbers 0 and 1.
-func newCollision(t *testing.T, f *fixture) *collision {
-	t.Helper()
-	c := &collision{fixture: f, relay: f.broker.Relay()}
-	c.popper = newPopper(t, f, f.broker.Endpoint())
-	c.relayed = newPopper(t, f, c.relay.Address())
-	f.sends(c.popper, 0, 1)
-	return c
-}
-
-// losePopResponse returns the first fault. Its proof is that the relay has dropped a response with messages.
-func (c *collision) losePopResponse() testenv.Fault {
-	drop := &testenv.RelayRule{Method: receiveMethod, Matches: hasMessages, Swallow: true}
-	return c.relay.Fault("the response to a pop is lost", drop, func(ctx context.Context) error {
-		// On a busy machine, a pop can time out before there is a response to drop.
-		for drop.Touched() == 0 && ctx.Err() == nil {
-			popCtx, cancel := context.WithTimeout(ctx, 2*shortPoll)
-			got, err := c.relayed.pop(popCtx, lostPop)
-			cancel()
-			if err == nil && len(got) > 0 {
-				return fmt.Errorf("the response was not lost: %v", numbers(got))
-			}
-		}
+// losePop returns the fault in which the response to lostPop is dropped on its way from the proxy.
+func (f *fixture) losePop(p *popper) testenv.Fault {
+	return f.broker.Drop(testenv.RocketMQResponses(receiveMethod).Only(1)).Then(func(context.Context) error {
+		f.env.Go(func(ctx context.Context) { _, _ = p.pop(ctx, lostPop) }) // The call times out.
 		return nil
 	})
 }
 
-// retryConcurrently returns the second fault: rounds of concurrent retries, until one gets an empty response or a
-// thousand were sent. Its proof, Bites, is that retries have overlapped.
-func (c *collision) retryConcurrently() testenv.Fault {
+// collide returns the fault of rounds of concurrent retries, until one gets an empty response or a thousand were sent.
+func (c *retryStorm) collide() testenv.Fault {
 	const concurrency = 50 // With 200, some retries time out on a busy machine.
-	storm := &retryStorm{fixture: c.fixture, popper: c.popper, request: lostPop}
 	return testenv.Fault{
 		Name: "retries collide",
 		Apply: func(ctx context.Context) error {
-			for c.retries < 1000 && c.empty == 0 {
-				storm.round(ctx, concurrency)
-				c.retries, c.empty = len(storm.responses), storm.empty
-				if storm.timedOut > 0 {
-					return fmt.Errorf("%d retries got no response", storm.timedOut)
-				}
-				if storm.errs != nil {
-					return storm.errs
+			defer c.recordCounts()
+			for len(c.responses) < 1000 && c.empty == 0 && c.errs == nil {
+				c.round(ctx, concurrency)
+				if c.timedOut > 0 {
+					return fmt.Errorf("%d retries got no response", c.timedOut)
 				}
 			}
-			return nil
+			return c.errs
 		},
-		Bites: func(context.Context) error {
-			if storm.maxConcurrent < 2 {
-				return errors.New("no two retries have overlapped")
-			}
-			return nil
-		},
+		Bites: c.haveOverlapped,
 	}
 }
 
-func (c *collision) recordCounts() {
-	c.env.RecordCount("retries", c.retries)
-	c.env.RecordCount("empty_answers", c.empty)
-}
-
 // requireResumed sends messages 2 and 3, and requires that a pop with a new attempt ID gets them.
-func (c *collision) requireResumed() {
-	c.sends(c.popper, 2, 3)
-	c.env.Within("the later messages arrive in order", 10*time.Second, c.popper.finds(popRequest{}, 2, 3))
-	c.env.Within("all are consumed", 10*time.Second, c.allConsumed)
+func (f *fixture) requireResumed(p *popper) {
+	f.sends(p, 2, 3)
+	f.env.Within("the later messages arrive in order", 10*time.Second, p.finds(popRequest{}, 2, 3))
+	f.env.Within("all are consumed", 10*time.Second, f.allConsumed)
 }

@@ -1,8 +1,6 @@
 package rocketmqpop
 
 import (
-	"context"
-	"fmt"
 	"testing"
 	"time"
 
@@ -17,27 +15,22 @@ func TestRetryAfterLostResponseBlocksQueueReproduces(t *testing.T) {
 	env := testenv.Incident(t, "https://github.com/apache/rocketmq/issues/10827", testenv.NoClient, lostResponseReproduces)
 
 	// Setup: a broker with PopKv has one FIFO queue with messages 0 and 1.
-	c := newCollision(t, newFixture(t, env, fixtureSpec{spec: testenv.RocketMQSpec{Version: knownBadBroker}}))
+	f := newFixture(t, env, fixtureSpec{spec: testenv.RocketMQSpec{Version: knownBadBroker}})
+	f.broker.Intercept()
+	p := newPopper(t, f, f.broker.Endpoint())
+	f.sends(p, 0, 1)
 
 	// Fault: the response with both messages is lost, and the retries of that pop compete for the lock.
-	env.Inject(c.losePopResponse())
-	env.Inject(c.retryConcurrently())
-	c.recordCounts()
+	env.Inject(f.losePop(p)).Heal()
+	retries := &retryStorm{fixture: f, popper: p, request: lostPop}
+	env.Inject(retries.collide())
 
-	// Expectation: a retry has got an empty response. New attempts get nothing until the invisible time of 10 s has
-	// ended.
-	env.Within("a colliding retry got an empty response", time.Second,
-		testenv.NoRetry(func(context.Context) error {
-			if c.empty == 0 {
-				return fmt.Errorf("none of %d retries got an empty response", c.retries)
-			}
-			return nil
-		}))
-	// From here on the client uses new attempt IDs.
-	env.Holds("the new attempts find nothing", 5*time.Second, c.popper.findsNothing)
-	env.Recovers("the queue resumes when the invisible time ends",
-		lostPop.invisible+10*time.Second, c.popper.finds(popRequest{}, 0, 1))
-	c.requireResumed()
+	// Expectation: a retry has got an empty response. The client then uses new attempt IDs, which get nothing until the
+	// invisible time of 10 s has ended.
+	env.Check("a colliding retry got an empty response", retries.someAreEmpty)
+	env.Holds("the new attempts find nothing", 5*time.Second, p.findsNothing)
+	env.Recovers("the queue resumes when the invisible time ends", lostPop.invisible+10*time.Second, p.finds(popRequest{}, 0, 1))
+	f.requireResumed(p)
 }
 
 var lostResponseReproduces = testenv.Case{
