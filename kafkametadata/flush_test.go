@@ -2,12 +2,14 @@ package kafkametadata
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokerfault/brokerfault/testenv"
 )
@@ -79,5 +81,32 @@ func (f *flush) tookAtLeast(least time.Duration) testenv.Probe {
 			return fmt.Errorf("a record had its outcome after %v", first)
 		}
 		return nil
+	}
+}
+
+// asFault returns the fault of sending the flush. Its proof has two parts. Inject waits for Bites: the client has
+// requested metadata, or every record has an outcome. Met has to succeed by the end of the case: a record has failed.
+func (f *flush) asFault(env *testenv.Env, kafka *testenv.Kafka, c client, what string) testenv.Fault {
+	before := 0
+	return testenv.Fault{
+		Name: "a record is sent to " + what,
+		Apply: func(context.Context) error {
+			before = kafka.Requests(kmsg.Metadata.Int16())
+			f.start(env.Context(), c)
+			return nil
+		},
+		Bites: func(context.Context) error {
+			if kafka.Requests(kmsg.Metadata.Int16()) > before || f.over() {
+				return nil
+			}
+			return errors.New("the client has not requested metadata")
+		},
+		// The client rejects some names by itself, without an error response.
+		Met: func(context.Context) error {
+			if !f.over() || errors.Join(f.errs...) == nil {
+				return errors.New("no record has failed")
+			}
+			return nil
+		},
 	}
 }

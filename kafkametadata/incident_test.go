@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"testing"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/internal/franzkit"
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
 
 // The incident: if a metadata request has one illegal topic name, Kafka 0.8.2.1 with auto-creation returns an error for
@@ -41,19 +43,16 @@ func TestBadNameFailsAloneAndGoodTopicsNeverPause(t *testing.T) {
 
 func badNamesFailAlone(t *testing.T, env *testenv.Env, kafka *testenv.Kafka, options ...kgo.Opt) {
 	t.Helper()
-	// Setup: one client sends a stream of numbered records to each of two valid topics, until the end of the test.
-	const orders, invoices = "orders", "invoices"
-	for _, topic := range []string{orders, invoices, "mixed"} {
-		require.NoError(t, kafka.CreateTopic(env.Context(), topic, 1))
-	}
-	env.Witness("a fresh client gets the metadata of a valid topic that it requests together with an illegal name",
-		freshGetsMetadata(env, kafka, orders, poison))
+	// Setup: one client keeps sending numbered records to a valid topic. Before 0.11, a retry may be stored twice.
+	orders := numbered.NewTopic(env, kafka, numbered.Spec{Repeats: kafka.Before(0, 11)})
+	require.NoError(t, kafka.CreateTopic(env.Context(), "mixed", 1))
 	c := newClient(t, env, kafka, "client", options...)
-	streams := startStreams(env, c, orders, invoices)
+	producer := env.Busy(func() (testenv.Probe, io.Closer, error) { return c.sendsWithoutPause(orders), nil, nil })
+	env.Witness("a fresh client gets the metadata of a valid topic that it requests together with an illegal name",
+		freshGetsMetadata(env, kafka, orders.Name, poison))
 
 	// Faults: the same client sends to each illegal name, and then to all of them and to the valid topic "mixed" in one
-	// flush. A flush is one record for each of its topics. The deadline for their outcomes is promptBudget, 3 s.
-	// "mixed" gets the first and the last record of that flush.
+	// flush, which is one record for each topic. Only the records to illegal names may fail, and they have 3 s for that.
 	all := []string{"mixed"}
 	for _, bad := range badNames {
 		single := newFlush(bad.name)
@@ -65,10 +64,10 @@ func badNamesFailAlone(t *testing.T, env *testenv.Env, kafka *testenv.Kafka, opt
 	env.Inject(mixed.asFault(env, kafka, c, "good and bad names in one flush"))
 	env.Named("flush/only-bad-names-fail").Within(onlyBadNamesFail, promptBudget, mixed.ends(expectedOutcome(kafka)))
 
-	// Expectation: the valid topics need no recovery. No stream has paused for more than maxGap, 4 s, and their
-	// acknowledged records are stored in order.
-	neverPaused(env, streams)
-	readBack(env, kafka, streams...)
+	// Expectation: no numbered record has failed or taken longer than 4 s, and all are stored in order.
+	producer.Recovers(maxGap)
+	producer.NeverFailed()
+	orders.RequireStored()
 }
 
 var badNameAlone = testenv.Case{
@@ -115,30 +114,15 @@ func autoCreation(on bool) map[string]string {
 	return map[string]string{"auto.create.topics.enable": fmt.Sprint(on)}
 }
 
-// asFault returns the fault of sending the flush. Its proof has two parts. Inject waits for Bites: the client has
-// requested metadata, or every record has an outcome. Met has to succeed by the end of the case: a record has failed.
-func (f *flush) asFault(env *testenv.Env, kafka *testenv.Kafka, c client, what string) testenv.Fault {
-	before := 0
-	return testenv.Fault{
-		Name: "a record is sent to " + what,
-		Apply: func(context.Context) error {
-			before = kafka.Requests(kmsg.Metadata.Int16())
-			f.start(env.Context(), c)
-			return nil
-		},
-		Bites: func(context.Context) error {
-			if kafka.Requests(kmsg.Metadata.Int16()) > before || f.over() {
-				return nil
-			}
-			return errors.New("the client has not requested metadata")
-		},
-		// The client rejects some names by itself, without an error response.
-		Met: func(context.Context) error {
-			if !f.over() || errors.Join(f.errs...) == nil {
-				return errors.New("no record has failed")
-			}
-			return nil
-		},
+// sendsWithoutPause returns the probe "the next numbered record is acknowledged within maxGap".
+func (c client) sendsWithoutPause(orders *numbered.Topic) testenv.Probe {
+	return func(ctx context.Context) error {
+		began := time.Now()
+		err := orders.Send(func(value []byte) error { return c.send(ctx, orders.Name, string(value)) })
+		if took := time.Since(began); err == nil && took > maxGap {
+			return fmt.Errorf("a record was acknowledged only after %v", took.Round(time.Millisecond))
+		}
+		return err
 	}
 }
 
@@ -161,15 +145,6 @@ func expectedOutcome(kafka *testenv.Kafka) func(topic string, err error) error {
 			return nil
 		}
 		return fmt.Errorf("it failed, but not for its name: %w", err)
-	}
-}
-
-// neverPaused requires that no record of the streams has failed, and that no stream has paused for more than maxGap.
-// The probe covers the whole life of each stream, plus the half second of Holds.
-func neverPaused(env *testenv.Env, streams []*stream) {
-	for _, s := range streams {
-		env.Holds("the records to "+baseName(s.topic)+" never pause", 500*time.Millisecond, s.neverPauses)
-		env.RecordCount("longest_gap_ms_"+baseName(s.topic), int(s.longestGap().Milliseconds()))
 	}
 }
 

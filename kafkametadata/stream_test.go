@@ -175,3 +175,12 @@ func startStreams(env *testenv.Env, c client, topics ...string) []*stream {
 	}
 	return all
 }
+
+// neverPaused requires that no record of the streams has failed, and that no stream has paused for more than maxGap.
+// The probe covers the whole life of each stream, plus the half second of Holds.
+func neverPaused(env *testenv.Env, streams []*stream) {
+	for _, s := range streams {
+		env.Holds("the records to "+baseName(s.topic)+" never pause", 500*time.Millisecond, s.neverPauses)
+		env.RecordCount("longest_gap_ms_"+baseName(s.topic), int(s.longestGap().Milliseconds()))
+	}
+}
