@@ -2,13 +2,17 @@ package numbered
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict/judge"
 )
 
 // requireNewRead checks that a new read has the producer's messages, and that the consumer handles all of it. It returns
@@ -47,7 +51,7 @@ func (t *Topic) awaitHandled(topic *check.Topic, a allowance) (took time.Duratio
 		}
 		return topic.Holds(c) || lost != 0 || a.isCutShort
 	}}
-	if a.precedesRestart {
+	if a.isRenewed {
 		g.remaining = func() int { return countStored(topic, isUnhandled) }
 	}
 	t.releaseDiscarded(topic)
@@ -79,6 +83,36 @@ func (t *Topic) awaitHandled(topic *check.Topic, a allowance) (took time.Duratio
 	return took, t.reportUnhandled(topic, result, a)
 }
 
+// reportUnhandled fails the case, and reports whether the check has passed nevertheless.
+func (t *Topic) reportUnhandled(topic *check.Topic, result check.Result, a allowance) bool {
+	t.report.T.Helper()
+	c := check.ConsumerComplete
+	unhandled := result.Violations
+	slices.SortFunc(unhandled, byNumber)
+	t.stops.rejectOutsideCaller()
+	t.rejectUnseenMode(topic, unhandled)
+	if t.backend.Mode().ReadsCompacted && t.spec.Keys == 0 {
+		c.Hint = "from Pulsar 3.2 on, compaction drops the messages without a key from a ReadCompacted consumer: " +
+			"set Keys in the topic's Spec"
+	}
+	latest := t.reread(topic)
+	t.noteAcknowledgements(latest) // A later one does not count, because its message may still be in the handler.
+	gone := findGone(latest, unhandled)
+	remarks := t.results.considerResults(unhandled, t.considerCompaction(unhandled, errors.New("")))
+	t.rejectPoisonMistakes()
+	s := shortage{result: result, allowance: a, latest: latest, gone: gone, remarks: remarks.Error()}
+	var err error
+	if len(gone) < len(unhandled) || t.awaitsReplacement(latest, gone) {
+		c, err = t.explainUnhandled(c, &s)
+		defer t.takeWitness()()
+	} else {
+		c.Symptom = evidence.Loss
+		err = judge.WithSigns(t.signsOfRemoval(gone), t.describe(s, ""))
+		defer t.owners.Judge.WithWitness("", nil)()
+	}
+	return t.report.ConcludeWithResult(t.considerFormat(c, latest, unhandled, err), &s.result, err)
+}
+
 // recordExcuses frees the consumer from the messages of a read that have left the topic or gone to its dead letters for a good reason.
 func (t *Topic) recordExcuses(topic *check.Topic) {
 	t.report.T.Helper()
@@ -90,8 +124,8 @@ func (t *Topic) recordExcuses(topic *check.Topic) {
 // allowance is the budget of a wait for the consumer.
 type allowance struct {
 	limit time.Duration
-	// precedesRestart says that the case has not chosen the limit, which therefore begins again with each handled message.
-	precedesRestart bool
+	// isRenewed says that the case has not chosen the limit, which therefore begins again with each handled message.
+	isRenewed bool
 	// isCutShort says that the wait has ended early, at this limit, because a message was overtaken.
 	isCutShort bool
 }

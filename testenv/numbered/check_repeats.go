@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
@@ -14,7 +15,8 @@ import (
 
 const repeatAdvice = "if the repeats are meant, set Repeats in the topic's Spec"
 
-// judgeRepeats checks that neither the group's position nor the consumer has gone back behind a commit.
+// judgeRepeats checks that neither the group's position nor the consumer has gone back behind a commit. With
+// [Spec.ExactlyOnce], it allows no repeat at all.
 func (t *Topic) judgeRepeats(topic *check.Topic) {
 	t.report.T.Helper()
 	t.env.RecordCount("handled again", len(topic.Select(isRepeated)))
@@ -91,4 +93,32 @@ func (t *Topic) awaitRedeliveries(hasDuplicate func() bool) {
 		t.owners.Reject("ExactlyOnce cannot be checked while redeliveries of unacknowledged messages are due: " +
 			"shorten their invisible time")
 	}
+}
+
+// steadyRounds is how many further periods must have a repeat before a consumer counts as one that keeps repeating.
+const steadyRounds = 2
+
+// requireSteadiness checks that a consumer which has recovered does not keep repeating messages. One period with repeats
+// may have a reason, such as a late rebalance or the retry of a batch, so the consumer gets further ones.
+func (t *Topic) requireSteadiness(topic *check.Topic, a allowance) {
+	t.report.T.Helper()
+	if t.spec.Repeats || t.spec.ExactlyOnce || t.owners.Judge.HasFailures() {
+		return
+	}
+	c := check.ConsumerDeliversOnce.Saying("the consumer does not keep handling messages again")
+	c.Symptom = evidence.Duplicates
+	c.Hint = repeatAdvice
+	recovered := t.history.Query(func(s *history.State) int { return s.SteadyAsOf })
+	for range steadyRounds {
+		if topic.Holds(c) {
+			break
+		}
+		t.history.Append(history.Event{Kind: history.Steady, AsOf: recovered})
+		t.feedFor(max(t.scaled(waits.Settle), min(a.limit/(steadyRounds+1), t.scaled(waits.Quiet))))
+		topic = t.requireNewRead(a)
+		if topic == nil {
+			return
+		}
+	}
+	t.judgeWith(topic, c, t.signsOfRepeat)
 }

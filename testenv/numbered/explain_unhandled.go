@@ -2,7 +2,6 @@ package numbered
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -74,7 +73,7 @@ func (ex *explainer) explainUnhandled(c check.Check, s *shortage) (check.Check, 
 		}
 		err = judge.WithSigns(signs, ex.withEarlyCommit(f, passed, err))
 	} else {
-		c.Hint = cmp.Or(c.Hint, ex.adviseOnFencing(), seq.When(s.precedesRestart, restartAdvice))
+		c.Hint = cmp.Or(c.Hint, ex.adviseOnFencing(), seq.When(s.isRenewed, restartAdvice))
 		err = ex.explainStall(passed, err)
 	}
 	// This comes last, because more messages may be handled during the requests to the broker.
@@ -286,36 +285,6 @@ func (ex *explainer) lookAhead(missing map[history.ID]bool) (p overtaking) {
 	ex.awaitThat(waits.Settle, func() bool { return topic.Query(look).isCaughtUp })
 	ex.results.awaitResults()
 	return topic.Query(look)
-}
-
-// reportUnhandled fails the case, and reports whether the check has passed nevertheless.
-func (ex *explainer) reportUnhandled(topic *check.Topic, result check.Result, a allowance) bool {
-	ex.report.T.Helper()
-	c := check.ConsumerComplete
-	unhandled := result.Violations
-	slices.SortFunc(unhandled, byNumber)
-	ex.stops.rejectOutsideCaller()
-	ex.rejectUnseenMode(topic, unhandled)
-	if ex.backend.Mode().ReadsCompacted && ex.spec.Keys == 0 {
-		c.Hint = "from Pulsar 3.2 on, compaction drops the messages without a key from a ReadCompacted consumer: " +
-			"set Keys in the topic's Spec"
-	}
-	latest := ex.reread(topic)
-	ex.noteAcknowledgements(latest) // A later one does not count, because its message may still be in the handler.
-	gone := findGone(latest, unhandled)
-	remarks := ex.results.considerResults(unhandled, ex.considerCompaction(unhandled, errors.New("")))
-	ex.rejectPoisonMistakes()
-	s := shortage{result: result, allowance: a, latest: latest, gone: gone, remarks: remarks.Error()}
-	var err error
-	if len(gone) < len(unhandled) || ex.awaitsReplacement(latest, gone) {
-		c, err = ex.explainUnhandled(c, &s)
-		defer ex.takeWitness()()
-	} else {
-		c.Symptom = evidence.Loss
-		err = judge.WithSigns(ex.signsOfRemoval(gone), ex.describe(s, ""))
-		defer ex.owners.Judge.WithWitness("", nil)()
-	}
-	return ex.report.ConcludeWithResult(ex.considerFormat(c, latest, unhandled, err), &s.result, err)
 }
 
 const restartAdvice = "this wait precedes the next fault, and lasts while the consumer makes progress; to allow more, " +

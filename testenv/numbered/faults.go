@@ -159,5 +159,5 @@ func (t *Topic) requireHandledBeforeRestart() {
 
 // ownAllowance returns the budget of a check for which the case has not chosen one.
 func (t *Topic) ownAllowance() allowance {
-	return allowance{limit: max(t.implicitBudget(), t.scaled(t.traits.Recovery)), precedesRestart: true}
+	return allowance{limit: max(t.implicitBudget(), t.scaled(t.traits.Recovery)), isRenewed: true}
 }

@@ -6,12 +6,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
-	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
-	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
-
-// steadyRounds is how many further periods must have a repeat before a consumer counts as one that keeps repeating.
-const steadyRounds = 2
 
 // RequireHandled checks the consumer of the topic:
 //
@@ -171,29 +166,4 @@ func (t *Topic) judgeRecovered(r recovery, began time.Time, a allowance) {
 	if !t.isInstanceAway() {
 		t.noteFloor()
 	}
-}
-
-// requireSteadiness checks that a consumer which has recovered does not keep repeating messages. One period with repeats
-// may have a reason, such as a late rebalance or the retry of a batch, so the consumer gets further ones.
-func (t *Topic) requireSteadiness(topic *check.Topic, a allowance) {
-	t.report.T.Helper()
-	if t.spec.Repeats || t.spec.ExactlyOnce || t.owners.Judge.HasFailures() {
-		return
-	}
-	c := check.ConsumerDeliversOnce.Saying("the consumer does not keep handling messages again")
-	c.Symptom = evidence.Duplicates
-	c.Hint = repeatAdvice
-	recovered := t.history.Query(func(s *history.State) int { return s.SteadyAsOf })
-	for range steadyRounds {
-		if topic.Holds(c) {
-			break
-		}
-		t.history.Append(history.Event{Kind: history.Steady, AsOf: recovered})
-		t.feedFor(max(t.scaled(waits.Settle), min(a.limit/(steadyRounds+1), t.scaled(waits.Quiet))))
-		topic = t.requireNewRead(a)
-		if topic == nil {
-			return
-		}
-	}
-	t.judgeWith(topic, c, t.signsOfRepeat)
 }
