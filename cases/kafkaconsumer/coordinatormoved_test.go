@@ -2,6 +2,7 @@ package kafkaconsumer
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"time"
 
@@ -47,8 +48,11 @@ func TestMemberThatCommitsEachRecordResumesAfterItsCoordinatorMoves(t *testing.T
 
 	// Fault: the coordinator moves to another broker, and the responses to FindCoordinator are held for 5 s. A heartbeat is
 	// due every 3 s, so it has to wait for the coordinator too.
-	slowLookup := kafka.Hold(testenv.KafkaResponses(kmsg.FindCoordinator.Int16()))
-	env.Inject(slowLookup.Then(kafka.MoveCoordinator(orders.Group).Apply).For(5 * time.Second))
+	move := kafka.MoveCoordinator(orders.Group)
+	slowLookup := kafka.Hold(testenv.KafkaResponses(kmsg.FindCoordinator.Int16())).Then(move.Apply)
+	isHeld := slowLookup.Bites
+	slowLookup.Bites = func(ctx context.Context) error { return errors.Join(move.Bites(ctx), isHeld(ctx)) }
+	env.Inject(slowLookup.For(5 * time.Second))
 
 	// Expectation: the same member reads and commits the next records within 20 s.
 	orders.RequireHandled(20 * time.Second)
