@@ -101,18 +101,21 @@ func (ex *explainer) findProofOfLoss(p overtaking) (proof string, isLost func(ch
 	isCommitted := func(m check.Placed) bool { return m.Below(p.committed) }
 	isAcknowledged := func(m check.Placed) bool { return m.AckSent }
 	isPassed := func(m check.Placed) bool { return keepsOrder && p.skipped[m.ID] || isCommitted(m) || m.AckSent }
-	size := func() int {
-		g, _ := ex.readGroup(ex.began) // The links know a size too.
-		return g.Size
-	}
+	group, _ := ex.readGroup(ex.began) // The links know the group too.
+	f := ex.facts(p.topic)
+	// A broker that hides delivered messages has skipped one that it has never delivered, unless a fault has dropped the response.
+	hasMetNoFault := f.isUndisturbed && len(group.Joins) > 0 && group.Joins[0].At.After(f.window.Ended) && ex.followsDeliveries()
+	isUndelivered := func(m check.Placed) bool { return p.skipped[m.ID] && f.dispatched.Of(m).Deliveries == 0 }
 	switch hides := ex.backend.HidesDelivered(); {
 	case hides && !ex.traits.RunsAhead && p.isCommitted:
 		return ofPosition, isCommitted
 	case ex.hidesAcknowledgements() && slices.ContainsFunc(p.messages, isAcknowledged):
 		return ", although the consumer has sent an acknowledgement for at least one of them", isAcknowledged
+	case hides && hasMetNoFault && slices.ContainsFunc(p.messages, isUndelivered):
+		return ", although later messages were handled", isUndelivered
 	case !hides && len(p.skipped) > 0 && slices.ContainsFunc(p.messages, isPassed):
 		return ", although later messages were handled", isPassed
-	case !hides && p.isCommitted && len(p.late) == 0 && size() > 1: // One member may handle nothing.
+	case !hides && p.isCommitted && len(p.late) == 0 && group.Size > 1: // One member may handle nothing.
 		return ofPosition, isCommitted
 	}
 	return "", nil
