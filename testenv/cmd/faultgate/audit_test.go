@@ -189,7 +189,7 @@ func TestAuditReportsHowFarItsDataCoversAClient(t *testing.T) {
 		{replaced + "=> github.com/IBM/sarama v1.60.0", audit.Covered, 1, "pins v1.60.0"},
 		{replaced + "v1.0.0 => ./unused", audit.Covered, 0, "Passed: no blocking bugs. With -strict, "},
 		{"github.com/IBM/sarama v1.60.1-0.20260101000000-0123456789ab", audit.Covered, 0, "a commit"},
-		{"github.com/IBM/sarama v1.999.0", audit.Newer, 0, "newer than"},
+		{"github.com/IBM/sarama v1.999.0", audit.Newer, 0, "this version is untested"},
 		{"github.com/Shopify/sarama v1.0.0", audit.Older, 4, "go get github.com/IBM/sarama@"},
 		{"github.com/confluentinc/confluent-kafka-go v1.0.0", audit.Older, 4, "change your imports"},
 		{"github.com/apache/pulsar-client-go v0.16.0", audit.Covered, 1, "Adds an open bug"},
