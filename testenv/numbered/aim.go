@@ -165,7 +165,7 @@ func (a *aimer) latest() history.ID { return history.ID(a.history.Len()) }
 // hasBacklog reports whether the case has appended so many messages that a fault which waits for a new one would outlast them.
 func (a *aimer) hasBacklog() bool {
 	speed, backlog := a.pace.load()
-	return a.supply.appended && backlog > min(2*maxBurst*a.traits.Partitions, max(slowBacklog*speed, minBurst*slowBacklog))
+	return a.appended && backlog > min(2*maxBurst*a.traits.Partitions, max(slowBacklog*speed, minBurst*slowBacklog))
 }
 
 // next returns n messages for each of some partitions. They are new, unless the consumer has a backlog.

@@ -37,11 +37,11 @@ type commits struct {
 // the rest of it. That function is nil if there is nothing to wait for, or if a wait would use up a backlog.
 func (t *Topic) expectFirstCommit(topic *check.Topic) (await func()) {
 	t.report.T.Helper()
-	if t.spec.CommitsAtClose || t.spec.Repeats && !t.supply.feeding {
+	if t.spec.CommitsAtClose || t.spec.Repeats && !t.feeding {
 		return nil
 	}
 	commits := !t.spec.OwnOffsets && t.hasJoined()
-	if t.supply.appended && (commits || countStored(topic, isUnhandled) > 0) {
+	if t.appended && (commits || countStored(topic, isUnhandled) > 0) {
 		return nil
 	}
 	t.env.Note("the fault waits for the consumer to commit what it has handled")
@@ -175,7 +175,7 @@ func (t *Topic) owesCommits() bool {
 	isJoined := t.hasJoined()
 	groups := t.backend.Groups()
 	others := seq.Filter(groups, func(name string) bool { return name != t.groupName })
-	switch err := t.group.err.Load(); {
+	switch err := t.positionErr.Load(); {
 	case t.hidesAcknowledgements() && !t.followsDeliveries():
 		t.owners.Judge.NotChecked(check.ConsumerCommits.ID, unfollowed)
 	case t.position() == nil && err != nil && *err != nil:

@@ -149,7 +149,7 @@ func (t *Topic) awaitConsumer() {
 		t.report.Within(check.ConsumerStarts, check.UsualLimit, nil, t.reachesAllPartitions)
 	}
 	// The backlog of Append should still exist when the fault begins.
-	if !t.supply.appended {
+	if !t.appended {
 		// The check of duplicates needs more than the first message.
 		t.await(goal{budget: t.scaled(waits.Warm) - poll.Since(t.pace.lastReached())})
 		t.awaitThat(check.ConsumerLimit, t.pace.isSettled)

@@ -34,14 +34,14 @@ type absence struct {
 func (t *Topic) prepareAbsence(next lifecycle.Fault) {
 	t.report.T.Helper()
 	instance := seq.Find(t.nodes.Instances(), func(s *lease.Selection) bool { return s.Instance() == next.Instance })
-	isForConsumer := t.supply.feeding || t.supply.appended || t.history.Query(hasDeliveries)
+	isForConsumer := t.feeding || t.appended || t.history.Query(hasDeliveries)
 	if instance == nil || !isForConsumer {
 		return
 	}
 	counted := t.owners.Leases.Tally()
 	isAtWork := func() bool {
 		// Without a feed, another instance may have drained the topic.
-		asks := !t.supply.feeding && instance.ClientCounts().Transfers > 0
+		asks := !t.feeding && instance.ClientCounts().Transfers > 0
 		mayWork := instance.ClientCounts().Connected > 0 && counted.Read().Unreadable
 		return asks || mayWork || counted.MessagesOfInstance(next.Instance) > 0
 	}

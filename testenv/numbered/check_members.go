@@ -38,7 +38,7 @@ func (t *Topic) possibleMembers() []*service.Instance {
 // noteMembers records how many instances are in the group before a fault. After a fault that no check has followed, the
 // group may still list a member that is gone, so the earlier number stays.
 func (t *Topic) noteMembers() {
-	if t.phase.consumerIsDue {
+	if t.consumerIsDue {
 		return
 	}
 	t.members = 0

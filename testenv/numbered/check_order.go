@@ -71,7 +71,7 @@ func (t *Topic) judgeOrder(topic *check.Topic, c check.Check, relax string) {
 	if c.ID == check.ConsumerOrder.ID {
 		t.results.noteListOrder(topic)
 	}
-	precedesFault := func(v check.Violation) bool { return t.phase.issuedAtFault == 0 || v.ID < t.phase.issuedAtFault }
+	precedesFault := func(v check.Violation) bool { return t.issuedAtFault == 0 || v.ID < t.issuedAtFault }
 	mayHaveQueues := c.ID == check.TopicOrder.ID && t.spec.OnlyQueues
 	violations := topic.Evaluate(c).Violations
 	if mayHaveQueues || slices.ContainsFunc(violations, precedesFault) {

@@ -85,7 +85,7 @@ func allTopics(owners *hooks.Owners) (all []*Topic) {
 
 // needsHeadStart reports whether the topic's next check would begin to watch its consumer as soon as that has recovered.
 func (t *Topic) needsHeadStart() bool {
-	return t.supply.feeding && t.phase.consumerIsDue && t.headStart == nil && !t.mustResume() && len(t.instances.away) == 0
+	return t.feeding && t.consumerIsDue && t.headStart == nil && !t.mustResume() && len(t.away) == 0
 }
 
 // runAhead does the waits of [Topic.watchConsumer] on another goroutine. It returns nil unless the consumer has recovered

@@ -70,7 +70,7 @@ func (t *Topic) awaitFirstStored() {
 func (t *Topic) mustResume() bool {
 	s := t.sends.read()
 	hasFailed := s.failures() > s.earlyFailures && t.sends.count(func(_ bool, s *sender) bool { return s.isLoop() }) > 0
-	isDue := (s.wasSteady || hasFailed) && t.phase.producerIsDue || s.due > 0
+	isDue := (s.wasSteady || hasFailed) && t.producerIsDue || s.due > 0
 	return isDue && !t.spec.Finite && t.owners.Judge.JudgesClient()
 }
 
@@ -188,7 +188,7 @@ func (t *Topic) watchProducer() func() verdict.Signs {
 func (t *Topic) stopsProducer(active *lifecycle.Injection) bool {
 	t.report.T.Helper()
 	isForgotten := !active.Lasting && t.owners.Judge.JudgesClient()
-	mayPreventRead := active.OfBroker && !t.phase.hasCheckedLoss
+	mayPreventRead := active.OfBroker && !t.hasCheckedLoss
 	if !isForgotten && !mayPreventRead {
 		return false
 	}

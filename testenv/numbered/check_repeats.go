@@ -23,7 +23,7 @@ func (t *Topic) judgeRepeats(topic *check.Topic) {
 	switch {
 	case t.spec.Repeats:
 		return
-	case t.removals.askedUpTo.Load() > 0:
+	case t.askedUpTo.Load() > 0:
 		t.owners.Judge.NotApplicable(check.ConsumerNoRewind.ID, "after a truncation or a deletion, any consumer may have to go back")
 	case t.owners.Case.Client.IsNone && len(t.owners.Leases.ForcedStops()) > 0:
 		t.owners.Judge.LeftOut(check.ConsumerNoRewind.ID, "the broker was killed in a graceful stop, so it may have forgotten commits")

@@ -20,7 +20,7 @@ type unflushed struct {
 	// canReceive says that no active fault keeps the clients from the broker.
 	canReceive atomic.Bool
 
-	mu sync.Mutex
+	pendingMu sync.Mutex
 	// pending has the messages that were not stored at the latest stop of a service.
 	pending map[*service.Runner][]history.ID
 	// isFlushed says that all messages of a service were stored at its latest stop.
@@ -29,15 +29,15 @@ type unflushed struct {
 
 // AwaitsResponses implements [service.Topic].
 func (d *deployments) AwaitsResponses() bool {
-	return d.topic.sends.read().queued > 0 && d.topic.unflushed.canReceive.Load() && !d.topic.sendsUnconfirmed()
+	return d.topic.sends.read().queued > 0 && d.topic.canReceive.Load() && !d.topic.sendsUnconfirmed()
 }
 
 // HasResumed implements [service.Topic].
 func (d *deployments) HasResumed(i *service.Instance) bool {
 	t := d.topic
-	t.unflushed.mu.Lock()
-	isFlushed := t.unflushed.isFlushed[i.Runner]
-	t.unflushed.mu.Unlock()
+	t.pendingMu.Lock()
+	isFlushed := t.isFlushed[i.Runner]
+	t.pendingMu.Unlock()
 	sent := t.sentBy(i)
 	return isFlushed && t.history.Query(func(s *history.State) bool {
 		return slices.ContainsFunc(sent, func(id history.ID) bool {
@@ -51,9 +51,9 @@ func (d *deployments) HasResumed(i *service.Instance) bool {
 // meanwhile. An instance without goroutines cannot store them any more: either they are lost, or they wait in a store that
 // survives, such as an outbox.
 func (t *Topic) notePending(s service.Stop) {
-	t.mu.Lock()
+	t.pendingMu.Lock()
 	delete(t.isFlushed, s.Runner)
-	t.mu.Unlock()
+	t.pendingMu.Unlock()
 	if t.sends.read().acknowledged == 0 || !t.canReceive.Load() {
 		return
 	}
@@ -71,8 +71,8 @@ func (t *Topic) notePending(s service.Stop) {
 	isMissing := setOf(idsOf(lost(check.Peek(t.history, asOf, topic.Read.Partitions))))
 	own := slices.DeleteFunc(t.sentBy(s.Instance), func(id history.ID) bool { return !isMissing[id] })
 	isLeftBehind := len(own) > 0 && s.HasGoroutines() // Those of a closed client have ended by now.
-	t.mu.Lock()
-	defer t.mu.Unlock()
+	t.pendingMu.Lock()
+	defer t.pendingMu.Unlock()
 	t.isFlushed[s.Runner] = len(own) == 0
 	if isLeftBehind {
 		t.pending[s.Runner] = own
@@ -81,10 +81,10 @@ func (t *Topic) notePending(s service.Stop) {
 
 // noteUnflushed records the pending messages that are stored before the next instance of their service runs.
 func (t *Topic) noteUnflushed(next *service.Instance) {
-	t.mu.Lock()
+	t.pendingMu.Lock()
 	pending := setOf(t.pending[next.Runner])
 	delete(t.pending, next.Runner)
-	t.mu.Unlock()
+	t.pendingMu.Unlock()
 	if len(pending) == 0 {
 		return
 	}

@@ -48,7 +48,7 @@ func openDeployed(env *testenv.Env, broker *testenv.Broker, input deployed.Spec)
 	t.report.RecordName = input.NameOf
 	t.wireNumber = input.NameOf
 	t.pace.minInterval = waits.DeployedFeed
-	t.phase.consumerIsDue = true // No rewind is checked, so a fault need not wait for a reading of the commits.
+	t.consumerIsDue = true // No rewind is checked, so a fault need not wait for a reading of the commits.
 	t.isBlind = input.Omits || !backend.IsOnBroker(t.backend)
 	d := &deployedTopic{Topic: t, input: input}
 	t.owners.Services.Add(deployedStops{t.deployments, d})
@@ -73,7 +73,7 @@ func (d *deployedTopic) Watch(group string) {
 		d.open(nil, d.input.Store(group), d.input.Partitions)
 		d.owners.Record.NoteTopic(d.name, group)
 		d.owners.Programs.AtExit(d.evictDead)
-		d.phase.used.Store(true)
+		d.used.Store(true)
 	}
 	d.spec.OwnOffsets = d.groupName == ""
 	d.watchGroup()
@@ -81,15 +81,15 @@ func (d *deployedTopic) Watch(group string) {
 
 func (d *deployedTopic) Pause(limit time.Duration) { d.pauseFeed(limit) }
 
-func (d *deployedTopic) Resume() { d.supply.isFeedPaused.Store(false) }
+func (d *deployedTopic) Resume() { d.isFeedPaused.Store(false) }
 
 func (d *deployedTopic) Supply(n int) {
 	if n == 0 {
 		n, _ = d.pace.burstSize()
 	}
-	d.supply.feeders.Add(1)
+	d.feeders.Add(1)
 	d.env.Go(func(ctx context.Context) {
-		defer d.supply.feeders.Add(-1)
+		defer d.feeders.Add(-1)
 		_ = d.appendBurst(ctx, n) // The checks rely on what is stored.
 	})
 }

@@ -50,7 +50,7 @@ func (d *deployments) Stopped(s service.Stop) {
 	}
 	t.noteEnd()
 	if s.IsKill && s.IsProgram() {
-		t.commits.handledAtStop = nil // A killed process does not close.
+		t.handledAtStop = nil // A killed process does not close.
 	}
 	if s.IsHeld || s.IsKill {
 		t.noteUnfinished(s)
@@ -61,7 +61,7 @@ func (d *deployments) Stopped(s service.Stop) {
 
 // Supplies implements [service.Topic].
 func (d *deployments) Supplies(i *service.Instance) bool {
-	return d.mayConsume(i.Runner) && d.topic.unflushed.canReceive.Load()
+	return d.mayConsume(i.Runner) && d.topic.canReceive.Load()
 }
 
 // mayConsume reports whether a service may be the topic's consumer. It is, unless each call of Handled is known to be another
@@ -97,7 +97,7 @@ func (d *deployments) HoldWork(ctx context.Context, h *service.Hold) (bool, erro
 // StepsAt implements [service.Topic].
 func (d *deployments) StepsAt(ctx context.Context, p *aim.Point) ([]aim.Step, error) {
 	t := d.topic
-	if !t.unflushed.canReceive.Load() || !t.history.Query(hasDeliveries) {
+	if !t.canReceive.Load() || !t.history.Query(hasDeliveries) {
 		return nil, nil
 	}
 	return t.stepsAt(ctx, p)

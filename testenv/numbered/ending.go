@@ -10,18 +10,18 @@ import (
 func (t *Topic) judgeAtEnd() {
 	t.report.T.Helper()
 	t.rejectExcess()
-	if t.phase.used.Load() && !t.phase.hasCheckedConsumer && !t.phase.hasCheckedProducer {
+	if t.used.Load() && !t.hasCheckedConsumer && !t.hasCheckedProducer {
 		t.owners.Reject("the messages of %q were never checked: end the case with RequireHandled or RequireStored", t.Name)
 	}
 	t.results.reviewResults()
-	consumes := (t.phase.consumerIsDue || !t.phase.hasCheckedConsumer) && t.history.Query(hasDeliveries)
+	consumes := (t.consumerIsDue || !t.hasCheckedConsumer) && t.history.Query(hasDeliveries)
 	hasReturned := t.mustResume() && !t.isInstanceAway() // No check could cover the instance during its fault.
-	produces := (t.phase.producerIsDue || hasReturned) && t.sends.read().queued > 0
-	t.phase.isEnding = true
+	produces := (t.producerIsDue || hasReturned) && t.sends.read().queued > 0
+	t.isEnding = true
 	active := cmp.Or(t.owners.Faults.Unhealed(), t.owners.Faults.Blocker())
 	switch {
 	case consumes && t.isReadOnly():
-		t.owners.Judge.NotChecked(check.ConsumerResumes.ID, t.phase.preventsWrites.LeftActive())
+		t.owners.Judge.NotChecked(check.ConsumerResumes.ID, t.preventsWrites.LeftActive())
 	case !consumes && produces && active != nil && t.stopsProducer(active):
 		t.owners.Judge.NotChecked(check.ProducerResumes.ID, active.LeftActive())
 	case consumes:

@@ -28,9 +28,9 @@ func (ex *explainer) withHandled(s verdict.Signs) verdict.Signs {
 // It leaves them out of the handled ones even if they have arrived since, so that all lines of a failure agree.
 func (ex *explainer) describeHandled(missing []history.ID) string {
 	p := period{name: "in all", shift: ex.began.Sub(ex.owners.Record.Timeline().Started())}
-	if ex.phase.hasFault {
+	if ex.hasFault {
 		p.name = "since the fault"
-		p.after = ex.phase.eventsAtFault
+		p.after = ex.eventsAtFault
 		if len(ex.owners.Faults.All()) > 1 {
 			p.name = "since the first fault"
 		}

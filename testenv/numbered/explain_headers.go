@@ -31,7 +31,7 @@ func (s senders) mayRejectReference() bool {
 func (ex *explainer) sendersOf(unhandled []check.Violation) senders {
 	return ex.history.Query(func(s *history.State) senders {
 		isOwn := func(id history.ID) bool { return s.Record(id).Caller != history.Reference }
-		found := senders{isFed: ex.supply.feeding || ex.supply.appended}
+		found := senders{isFed: ex.feeding || ex.appended}
 		found.lacksOwn = slices.ContainsFunc(unhandled, func(m check.Violation) bool { return isOwn(m.ID) })
 		for id := range s.All().IDs() {
 			if len(s.Record(id).Deliveries) > 0 {

@@ -18,7 +18,7 @@ func (t *Topic) beforeFault(next lifecycle.Fault) (finish func()) {
 		t.prepareRestart()
 	}
 	var awaitCommit func()
-	if !t.phase.hasFault {
+	if !t.hasFault {
 		awaitCommit = t.prepareFirstFault()
 	}
 	return func() {
@@ -34,27 +34,27 @@ func (t *Topic) beforeFault(next lifecycle.Fault) (finish func()) {
 func (t *Topic) noteStateBefore(next lifecycle.Fault) {
 	t.report.T.Helper()
 	t.headStart = nil
-	if !t.phase.hasFault {
-		t.phase.hasFault = true
-		t.phase.eventsAtFault = t.history.Now()
-		t.phase.issuedAtFault = history.ID(t.history.Len())
+	if !t.hasFault {
+		t.hasFault = true
+		t.eventsAtFault = t.history.Now()
+		t.issuedAtFault = history.ID(t.history.Len())
 		t.pace.freezeBatchSize()
 	}
 	t.prepareInstance(next)
 	t.prepareTakeover(next)
-	if t.supply.appended && next.OfBroker && !t.owners.Faults.AnyActive() {
-		t.reader.backlog, t.reader.backlogErr = t.readWithoutAppending(waits.BestEffort)
-		if t.reader.backlogErr == nil && countStored(t.reader.backlog, isUnhandled) == 0 {
-			t.reader.backlog = nil
+	if t.appended && next.OfBroker && !t.owners.Faults.AnyActive() {
+		t.backlog, t.backlogErr = t.readWithoutAppending(waits.BestEffort)
+		if t.backlogErr == nil && countStored(t.backlog, isUnhandled) == 0 {
+			t.backlog = nil
 		}
 	}
 	if t.history.Query(hasDeliveries) {
 		t.owners.Judge.SkipGroup(t.Group)
 	}
 	// After an unchecked fault, a second delivery of a committed message may still be on its way.
-	isCalm := !t.phase.consumerIsDue && !t.owners.Faults.AnyActive()
+	isCalm := !t.consumerIsDue && !t.owners.Faults.AnyActive()
 	t.deployments.isCalm.Store(isCalm && next.RestartsClient)
-	t.unflushed.canReceive.Store(t.owners.Faults.AllowWork())
+	t.canReceive.Store(t.owners.Faults.AllowWork())
 	if isCalm {
 		t.noteConfirmed(next)
 		t.noteFloor()
@@ -64,22 +64,22 @@ func (t *Topic) noteStateBefore(next lifecycle.Fault) {
 	}
 	if t.mayUndoCommits(next) {
 		t.history.Append(history.Event{Kind: history.CommitsAtRisk})
-		t.group.isAtRisk.Store(true)
+		t.isAtRisk.Store(true)
 	}
-	t.sends.noteFault(t.phase.producerIsDue)
-	t.phase.consumerIsDue = true
-	t.phase.producerIsDue = true
-	t.phase.hasCheckedLoss = false
+	t.sends.noteFault(t.producerIsDue)
+	t.consumerIsDue = true
+	t.producerIsDue = true
+	t.hasCheckedLoss = false
 }
 
 // prepareFirstFault ensures that the clients are running. It returns the wait for the consumer's commit, or nil.
 func (t *Topic) prepareFirstFault() (awaitCommit func()) {
 	t.report.T.Helper()
 	t.prepareProducer()
-	if t.supply.feeding {
+	if t.feeding {
 		t.awaitConsumer()
 	}
-	if t.history.Len() == 0 && !t.phase.used.Load() {
+	if t.history.Len() == 0 && !t.used.Load() {
 		return nil
 	}
 	asOf := t.history.Now()
@@ -87,19 +87,19 @@ func (t *Topic) prepareFirstFault() (awaitCommit func()) {
 	if err != nil {
 		return nil // The checks read the topic again.
 	}
-	t.removals.storedAtFault = topic.Census
+	t.storedAtFault = topic.Census
 	t.rejectUnknownHandled(topic)
 	if t.history.AcknowledgedSends() > 0 {
 		t.rejectUnknownStored(topic)
 	}
-	if t.supply.appended {
+	if t.appended {
 		t.releaseRemovedInSetUp(check.Peek(t.history, asOf, topic.Read.Partitions))
 	}
 	if !t.history.Query(hasDeliveries) {
 		return nil
 	}
 	t.readMode()
-	if t.supply.feeding {
+	if t.feeding {
 		t.excuseMessagesBeforeStart(topic)
 	}
 	return t.expectFirstCommit(topic)
@@ -120,7 +120,7 @@ func (t *Topic) prepareScaleOut() {
 	t.report.T.Helper()
 	switch {
 	case !t.owners.Faults.AllowWork() || t.owners.Judge.HasFailures():
-	case t.phase.consumerIsDue && t.history.Query(hasDeliveries):
+	case t.consumerIsDue && t.history.Query(hasDeliveries):
 		t.env.Note("the new instance waits for the recovery from the earlier fault")
 		t.requireHandledBeforeRestart()
 	case t.mustResume():
@@ -132,20 +132,20 @@ func (t *Topic) prepareScaleOut() {
 func (t *Topic) prepareRestart() {
 	t.report.T.Helper()
 	hasConsumer := func() bool { return t.history.Query(hasDeliveries) }
-	if t.supply.feeding || t.supply.appended {
+	if t.feeding || t.appended {
 		t.awaitThat(waits.Start, hasConsumer)
 	}
 	switch {
 	case !t.owners.Faults.AllowWork() || t.owners.Judge.HasFailures():
-	case t.phase.consumerIsDue && hasConsumer():
+	case t.consumerIsDue && hasConsumer():
 		t.env.Note("the restart waits for the recovery from the earlier fault")
 		t.requireHandledBeforeRestart()
-	case t.phase.producerIsDue && t.mustResume():
+	case t.producerIsDue && t.mustResume():
 		t.requireResumption()
 	}
 	if t.spec.CommitsAtClose && hasConsumer() && t.owners.Faults.AllowWork() {
 		if topic := t.readNow(); topic != nil {
-			t.commits.handledAtStop = t.onlyHandled(topic)
+			t.handledAtStop = t.onlyHandled(topic)
 		}
 	}
 }

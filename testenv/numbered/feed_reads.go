@@ -88,7 +88,7 @@ func (fd *feeder) withReferenceFor(more time.Duration, step func(context.Context
 	fd.report.T.Helper()
 	limit := fd.scaled(check.ConsumerLimit)
 	finalFrom := time.Now()
-	if fd.phase.hasFault { // A limit that a fault has lowered may take a moment to return.
+	if fd.hasFault { // A limit that a fault has lowered may take a moment to return.
 		finalFrom = finalFrom.Add(fd.scaled(waits.Settle))
 	}
 	var failingSince time.Time
@@ -168,7 +168,7 @@ func (fd *feeder) readForConsumer() *check.Topic {
 	owners := fd.owners
 	faults := owners.Faults.All()
 	i := slices.IndexFunc(faults, func(f *lifecycle.Injection) bool { return f.IsActive() && f.OfBroker })
-	fd.phase.preventsWrites = nil
+	fd.preventsWrites = nil
 	if i < 0 {
 		return fd.appendAndRead(fd.reference.Read)
 	}
@@ -185,7 +185,7 @@ func (fd *feeder) readForConsumer() *check.Topic {
 	if err == nil || fd.env.Context().Err() != nil {
 		return fd.appendAndRead(fd.reference.Read)
 	}
-	fd.phase.preventsWrites = faults[i]
+	fd.preventsWrites = faults[i]
 	if fd.backlogErr != nil {
 		defer owners.Judge.WithWitness("", nil)()
 		fd.report.Conclude(check.ReferenceWorks, evidence.OfHarness(fmt.Errorf("read the backlog before the fault: %w", fd.backlogErr)))

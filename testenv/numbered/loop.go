@@ -38,7 +38,8 @@ func (fd *feeder) run(ctx context.Context, g goal) (waited time.Duration, holds 
 			return
 		}
 		former := left
-		if left = g.remaining(); left < former {
+		left = g.remaining()
+		if left < former {
 			began = time.Now()
 		}
 	}
@@ -66,7 +67,8 @@ func (fd *feeder) run(ctx context.Context, g goal) (waited time.Duration, holds 
 func (fd *feeder) await(g goal) (waited time.Duration, holds bool) {
 	fd.report.T.Helper()
 	isCalm := !fd.hasFault // A fault may make the broker reject messages for a time.
-	if rule := g.holds; isCalm {
+	if isCalm {
+		rule := g.holds
 		g.holds = func() bool { return fd.appends.rejection() != nil || rule != nil && rule() }
 	}
 	waited, holds = fd.run(fd.env.Context(), g)

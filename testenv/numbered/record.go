@@ -31,8 +31,8 @@ type recorder struct {
 // group is the state of the readings of a topic's consumer group.
 type group struct {
 	poller *workload.Commits
-	// err is the error of the latest reading.
-	err atomic.Pointer[error]
+	// positionErr is the error of the latest reading.
+	positionErr atomic.Pointer[error]
 	// isAtRisk says that a fault has begun which may undo the group's commits.
 	isAtRisk atomic.Bool
 }
@@ -47,11 +47,11 @@ func (rc *recorder) watchGroup() {
 
 // pollPosition returns the group's position, or nil if that says nothing about the consumer.
 func (rc *recorder) pollPosition(ctx context.Context) ([]int64, error) {
-	if !rc.phase.used.Load() || rc.spec.OwnOffsets || rc.hidesAcknowledgements() {
+	if !rc.used.Load() || rc.spec.OwnOffsets || rc.hidesAcknowledgements() {
 		return nil, nil
 	}
 	offsets, err := rc.committed(ctx)
-	rc.err.Store(&err)
+	rc.positionErr.Store(&err)
 	if err != nil || rc.traits.KeepsCommits {
 		return offsets, err
 	}

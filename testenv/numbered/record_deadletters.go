@@ -46,7 +46,7 @@ func (rc *recorder) createDeadLetters() (err error) {
 func (rc *recorder) rejectSharedDeadLetters() {
 	rc.report.T.Helper()
 	for _, other := range allTopics(rc.owners) {
-		if other.base != rc.base && other.poison.deadLetterTopic == rc.deadLetterTopic && other.nodes == rc.nodes {
+		if other.base != rc.base && other.deadLetterTopic == rc.deadLetterTopic && other.nodes == rc.nodes {
 			rc.owners.Reject("the dead letters of %q and %q are both in %q, and do not say which topic they come from: "+
 				"give each topic its own DeadLetters, or set Poison for only one of them", other.name, rc.name, rc.deadLetterTopic)
 		}

@@ -71,7 +71,7 @@ func (t *Topic) beginConsumerCheck() {
 	t.report.T.Helper()
 	t.rejectExcess()
 	t.rejectIdleMember()
-	t.phase.hasCheckedConsumer = true
+	t.hasCheckedConsumer = true
 	t.owners.Judge.SkipGroup(t.Group)
 	t.owners.Judge.AwaitMeeting()
 }
@@ -79,7 +79,7 @@ func (t *Topic) beginConsumerCheck() {
 // supplyConsumer gives the consumer new messages, and returns all that it has to handle. It returns nil if that has failed.
 func (t *Topic) supplyConsumer(limit time.Duration) *check.Topic {
 	t.report.T.Helper()
-	if t.supply.feeding && !t.phase.hasFault {
+	if t.feeding && !t.hasFault {
 		t.await(goal{budget: limit, holds: func() bool { return t.pace.firstUnreached() < 0 }})
 		t.excuseMessagesBeforeStart(t.readNow())
 	}
@@ -101,7 +101,7 @@ func (t *Topic) awaitRecovery(required *check.Topic, a allowance) recovery {
 	t.report.T.Helper()
 	took, isComplete := t.awaitHandled(required, a)
 	r := recovery{topic: required, canWork: t.canWork()}
-	t.phase.consumerIsDue = !r.canWork || t.isInstanceAway()
+	t.consumerIsDue = !r.canWork || t.isInstanceAway()
 	if !isComplete {
 		return r
 	}
@@ -122,7 +122,7 @@ func (t *Topic) watchConsumer(a allowance, canCommit bool) (_ *check.Topic, owed
 	if t.mustResume() {
 		t.requireResumption()
 	}
-	t.phase.producerIsDue = !canCommit
+	t.producerIsDue = !canCommit
 	if t.headStart == nil {
 		t.results.beginSteadyPeriod()
 		t.feedFor(t.scaled(waits.Settle) + t.spec.WatchFor)

@@ -33,10 +33,10 @@ const queueAdvice = "return each error from the function given to Send; " +
 func (t *Topic) RequireStored() {
 	t.report.T.Helper()
 	t.rejectExcess()
-	t.phase.hasCheckedProducer = true
-	t.phase.hasCheckedLoss = true
+	t.hasCheckedProducer = true
+	t.hasCheckedLoss = true
 	t.requireResumption()
-	t.phase.producerIsDue = !t.canWork()
+	t.producerIsDue = !t.canWork()
 	topic := t.appendAndRead(t.reference.Read)
 	if topic == nil {
 		return

@@ -71,7 +71,7 @@ func (t *Topic) ReadResults(from Results) {
 		t.owners.Reject("ReadResults was called twice for %q: name one place, or let the function of FromFunc read both", t.Name)
 	case t.results.handlings.Load() > 0:
 		t.owners.Reject("%v", r.errBothReport())
-	case t.phase.hasFault:
+	case t.hasFault:
 		t.owners.Reject("ReadResults was called after a fault: call it directly after NewTopic")
 	}
 	var err error
@@ -82,7 +82,7 @@ func (t *Topic) ReadResults(from Results) {
 	if r.source.point != nil {
 		t.owners.Services.AddOutput(r.source.point)
 	}
-	t.phase.used.Store(true)
+	t.used.Store(true)
 	t.owners.Judge.AddObstacle(r.describeObstacle)
 	r.start()
 	t.results.reviewResults()

@@ -81,7 +81,8 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 	t.form.Decode = t.decode
 	t.recognizePoison()
 	stored := store.Spec{
-		Name: spec.Name, Group: spec.Group, Partitions: spec.Partitions, FIFO: spec.FIFO, Form: t.form, Headers: sortedHeaders(spec.Headers),
+		Name: spec.Name, Group: spec.Group, Partitions: spec.Partitions, FIFO: spec.FIFO,
+		Form: t.form, Headers: sortedHeaders(spec.Headers),
 	}
 	if spec.Keys > 0 {
 		stored.Keys = t.keyOf
@@ -101,7 +102,7 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 	owners.Judge.BeforeEachFault(t.beforeFault)
 	owners.Judge.AtEnd(t.judgeAtEnd)
 	t.watchPoison()
-	t.DeadLetters = t.poison.deadLetterTopic
+	t.DeadLetters = t.deadLetterTopic
 	t.watchGroup()
 	return t
 }
@@ -161,11 +162,11 @@ func (t *Topic) Append(n int) {
 		t.owners.Reject("Append(%d): it takes 1 to %d", n, maxAppend)
 	}
 	t.rejectExcess()
-	if total := t.history.Len() + n*t.reference.Partitions(); total > t.limit.capacity {
+	if total := t.history.Len() + n*t.reference.Partitions(); total > t.capacity {
 		t.owners.Reject("Append(%d): %q would have %d messages, and the limit is %d: append fewer",
-			n, t.Name, total, t.limit.capacity)
+			n, t.Name, total, t.capacity)
 	}
-	t.supply.appended = true
+	t.appended = true
 	t.headStart = nil
 	t.env.Note("the reference client appends %d messages to each partition of %q", n, t.Name)
 	t.withReferenceFor(t.reference.timeFor(n*t.reference.Partitions()), t.reference.appending(n))
@@ -184,7 +185,7 @@ func (t *Topic) Handled(value []byte) int {
 		return int(t.find(t.form.Value(value)))
 	}
 	t.owners.Judge.NoteWork()
-	t.phase.used.Store(true)
+	t.used.Store(true)
 	number := t.form.Value(value)
 	if n := t.findExcess(number); n != 0 {
 		return n
@@ -272,8 +273,8 @@ func (t *Topic) Key(value []byte) string { return t.keyOf(t.form.Value(value)) }
 // every partition. The messages before that one are not required, because a consumer may begin at the end.
 func (t *Topic) Feed() {
 	t.report.T.Helper()
-	if !t.supply.feeding {
-		t.supply.feeding = true
+	if !t.feeding {
+		t.feeding = true
 		t.noteWrite("feeds %q from now on")
 		t.env.Go(t.feed)
 	}

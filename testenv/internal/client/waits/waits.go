@@ -49,8 +49,10 @@ const (
 	// Share is how long an instance gets to receive its share of the messages. It covers both rounds of a cooperative rebalance.
 	Share = 20 * second
 	// Calm is how long a group of several members has to work without a change. It outlasts the usual back-off of a member
-	// that has left. LongestCalm bounds that time for a group whose changes were far apart.
-	Calm, LongestCalm = 10 * second, 20 * second
+	// that has left.
+	Calm = 10 * second
+	// LongestCalm bounds that time for a group whose changes were far apart.
+	LongestCalm = 20 * second
 	// Lag is how long a store may take to list what it has confirmed, or the case's own reader to report it.
 	Lag = 10 * second
 	// Conflict is how long two different lines of a message may wait for its value, which would show that both belong to the log.
@@ -115,16 +117,22 @@ const (
 	AtTopic = time.Second
 	// PerMessage spaces the looks at a large history. With a fixed pause, the CPU time of a backlog would grow with its square.
 	PerMessage = time.Microsecond
-	// AtResults and AtLargeResults bound the time between two reads of the results.
-	AtResults, AtLargeResults = 100 * time.Millisecond, 2 * time.Second
-	// AtOutput and DeployedFeed are for the claims of a deployed service, which share a machine. Each read may start a process.
-	AtOutput, DeployedFeed = 250 * time.Millisecond, 100 * time.Millisecond
+	// AtResults is for the results of a consumer.
+	AtResults = 100 * time.Millisecond
+	// AtLargeResults is for results that take long to read.
+	AtLargeResults = 2 * time.Second
+	// AtOutput is for the output of a deployed service, whose claims share a machine. Each read may start a process.
+	AtOutput = 250 * time.Millisecond
 )
 
 // The rates of the feed.
 const (
-	// Feed is the shortest time between two messages of a partition, and Trickle the same while its backlog is full.
-	Feed, Trickle = 50 * time.Millisecond, time.Second
+	// Feed is the shortest time between two messages of a partition.
+	Feed = 50 * time.Millisecond
+	// DeployedFeed replaces Feed for a deployed service, whose claims share a machine.
+	DeployedFeed = 100 * time.Millisecond
+	// Trickle replaces Feed while the backlog of a partition is full.
+	Trickle = time.Second
 	// PaceSpan is the time over which the consumer's speed is measured.
 	PaceSpan = 2 * time.Second
 	// Batch is longer than most consumers need to store a batch. After such a pause, a consumer is waiting for more messages.
@@ -137,8 +145,10 @@ const (
 	Outage = 2 * time.Second
 	// StoreOutage is how long the link to a store is cut. A service may count the errors of connections apart from others.
 	StoreOutage = 7 * time.Second
-	// BurstLatency delays each direction until a burst of sends is over, or for Burst.
-	BurstLatency, Burst = 250 * time.Millisecond, 10 * time.Second
+	// Burst is the longest time for which the network is slow during a burst of sends.
+	Burst = 10 * time.Second
+	// BurstLatency delays each direction meanwhile.
+	BurstLatency = 250 * time.Millisecond
 	// RarestCommit is the longest interval of commits that a kill outlasts.
 	RarestCommit = time.Minute
 	// InARow is the longest time between two checks that share their waits. A longer one would let the case affect a consumer unseen.
@@ -149,7 +159,8 @@ const (
 const (
 	// Simultaneous is the time within which two links may see a service's actions in the wrong order.
 	Simultaneous = 100 * time.Millisecond
-	// Timeout is the shortest wait for a response that counts as the service's timeout, and Retries the shortest time over which
-	// unreadable requests count as the retries of one message.
-	Timeout, Retries = time.Second, 2 * time.Second
+	// Timeout is the shortest wait for a response that counts as the service's timeout.
+	Timeout = time.Second
+	// Retries is the shortest time over which unreadable requests count as the retries of one message.
+	Retries = 2 * time.Second
 )

@@ -43,7 +43,7 @@ type service struct {
 	isCall bool
 }
 
-func (s service) retryOn(t *testing.T, m machine) history.Retries {
+func (s service) retryOn(m machine) history.Retries {
 	afterFunc = func(d time.Duration, f func()) *time.Timer { return time.AfterFunc(d+m.lateness, f) }
 	defer func() { afterFunc = time.AfterFunc }()
 	cost, batch := 400*time.Microsecond, 0
@@ -109,7 +109,7 @@ func TestLoadNeitherHidesALoopNorFailsABackoff(t *testing.T) {
 		verdicts := ""
 		for _, m := range machines {
 			synctest.Test(t, func(t *testing.T) {
-				switch r := tt.retryOn(t, m); {
+				switch r := tt.retryOn(m); {
 				case check.IsStorm(r):
 					verdicts += "S"
 				case check.MayHideStorm(r):
