@@ -145,7 +145,8 @@ func (o *outcome) screen(tallies []controls.Tally) {
 // confirm judges the repeated runs with the release, which are followed by those with the versions that have the bug.
 func (o *outcome) confirm(tallies []controls.Tally) {
 	n := len(o.probes)
-	if o.screen(tallies[:n]); o.result != "" {
+	o.screen(tallies[:n])
+	if o.result != "" {
 		return
 	}
 	for i, p := range o.probes {
