@@ -204,7 +204,7 @@ func TestSingleMemberMayKeepJoiningOnlyOnPurpose(t *testing.T) {
 				if tt.startsTwice {
 					ctx, cancel := context.WithTimeout(c.env.Context(), time.Second)
 					defer cancel()
-					assert.NoError(c.t, replica{options: options}.session(ctx, c))
+					require.NoError(c.t, replica{options: options}.session(ctx, c))
 				}
 				replica{options: options, endsSession: every(4*time.Second, reconnects)}.start(c)
 				c.orders.Feed()
