@@ -96,7 +96,7 @@ func TestKilledCaseHasNoVerdictAndTheOtherTestsRun(t *testing.T) {
 
 func TestEndOutsideAnyTestFailsTheTestsOfThePackage(t *testing.T) {
 	r := newUnruly(t)
-	for _, words := range strings.Fields(`INIT=fatal INIT=exit-0 INIT=panic INIT=terminate INIT=parse-flags
+	for words := range strings.FieldsSeq(`INIT=fatal INIT=exit-0 INIT=panic INIT=terminate INIT=parse-flags
 		BEFORE=fatal BEFORE=exit-0 BEFORE=panic AFTER=fatal AFTER=panic AFTER=kill`) {
 		t.Run(words, func(t *testing.T) {
 			want := unrulyTests
@@ -112,7 +112,7 @@ func TestEndOutsideAnyTestFailsTheTestsOfThePackage(t *testing.T) {
 
 func TestOutputChangesNoVerdict(t *testing.T) {
 	r := newUnruly(t)
-	for _, shape := range strings.Fields("huge buffer unfinished escape binary benchmark frames marked json crash race usage") {
+	for shape := range strings.FieldsSeq("huge buffer unfinished escape binary benchmark frames marked json crash race usage") {
 		t.Run(shape, func(t *testing.T) {
 			if shape == "huge" {
 				requireFailures(t, r, "FIRST=huge")
