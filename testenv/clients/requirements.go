@@ -16,6 +16,7 @@ import (
 	_ "github.com/docker/go-connections/tlsconfig"
 	_ "github.com/gofrs/flock"
 	_ "github.com/golang-jwt/jwt/v5"
+	_ "github.com/google/pprof/profile"
 	_ "github.com/google/renameio/v2"
 	_ "github.com/jedib0t/go-pretty/v6/table"
 	_ "github.com/jstemmer/go-junit-report/v2/junit"

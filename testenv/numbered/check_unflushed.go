@@ -6,11 +6,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
-
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 )
 
@@ -70,7 +69,13 @@ func (t *Topic) notePending(s service.Stop) {
 	}
 	isMissing := setOf(idsOf(lost(check.Peek(t.history, asOf, topic.Read.Partitions))))
 	own := slices.DeleteFunc(t.sentBy(s.Instance), func(id history.ID) bool { return !isMissing[id] })
-	isLeftBehind := len(own) > 0 && s.HasGoroutines() // Those of a closed client have ended by now.
+	var isLeftBehind bool
+	if len(own) > 0 {
+		isLeftBehind, err = s.HasGoroutines() // Those of a closed client have ended by now.
+	}
+	if err != nil {
+		t.owners.Judge.LeftOut(check.ServiceFlushes.ID, err.Error())
+	}
 	t.pendingMu.Lock()
 	defer t.pendingMu.Unlock()
 	t.isFlushed[s.Runner] = len(own) == 0

@@ -1,15 +1,16 @@
 package service
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"runtime/pprof"
 	"slices"
-	"strconv"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"unsafe"
+
+	"github.com/google/pprof/profile"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/client/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
@@ -116,11 +117,15 @@ func (s *Set) IsOfReplaced(stack monitor.Stack) bool {
 // label is unique in the process, whose other tests have instances too.
 func (i *Instance) label() string { return fmt.Sprintf("%d at %p", i.Number, i) }
 
-// HasGoroutines reports whether any goroutine of the instance is still there.
-func (i *Instance) HasGoroutines() bool {
-	var profile strings.Builder
-	_ = pprof.Lookup("goroutine").WriteTo(&profile, 1) // A Builder does not fail.
-	return strings.Contains(profile.String(), strconv.Quote(i.label()))
+// HasGoroutines reports whether any goroutine of the instance is still there. The runtime lists their labels only in a profile.
+func (i *Instance) HasGoroutines() (bool, error) {
+	var encoded bytes.Buffer
+	_ = pprof.Lookup("goroutine").WriteTo(&encoded, 0) // A Buffer does not fail.
+	goroutines, err := profile.Parse(&encoded)
+	if err != nil {
+		return false, fmt.Errorf("list the goroutines of instance %d: %w", i.Number, err)
+	}
+	return slices.ContainsFunc(goroutines.Sample, func(s *profile.Sample) bool { return s.HasLabel(instanceLabel, i.label()) }), nil
 }
 
 // Starter returns the service that is known to have started the calling goroutine, or nil.
