@@ -35,9 +35,6 @@ func (c *Comparison) Remarks() []string {
 			reason := evidence.OneLine(ch.Head.Reason)
 			lines = append(lines, fmt.Sprintf("not tested: %s: it fails before its fault on both sides: %s", ch.Case, reason))
 		}
-		if ch.missedFault() {
-			lines = append(lines, fmt.Sprintf("not tested: %s: the client did not meet the fault", ch.Case))
-		}
 	}
 	for _, ch := range c.Changes {
 		for i, cell := range []*results.Cell{ch.Base, ch.Head} {

@@ -161,7 +161,7 @@ func (c *Comparison) lacksRequiredCase() bool {
 // leftOutBesidesStages names what is left out, although neither the stages of a time limit nor c.LeftOut count it.
 // isPartial means that the notes name something as not tested.
 func (c *Comparison) leftOutBesidesStages(isPartial bool) []string {
-	hasUntested := len(c.Untested)+len(c.Uncompiled) > 0 || c.has(NotTested) || slices.ContainsFunc(c.Changes, Change.missedFault)
+	hasUntested := len(c.Untested)+len(c.Uncompiled) > 0 || c.has(NotTested)
 	if isPartial || hasUntested || c.has(NotRun) && len(c.LeftOut) == 0 {
 		return []string{"what is reported as not run or not tested"}
 	}

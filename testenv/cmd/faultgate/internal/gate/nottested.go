@@ -51,14 +51,9 @@ func (c *Comparison) markNotTested() {
 	}
 }
 
-// missedFault reports whether every run of the head has passed without the fault affecting its client.
-func (ch Change) missedFault() bool {
-	return ch.Head.MissedFault() && seq.All(ch.HeadRuns.verdicts(), (*results.Cell).MissedFault)
-}
-
 // metFault reports whether the head has a verdict from a run with a fault. A sweep's parent run has no fault.
 func (ch Change) metFault() bool {
-	if !ch.Head.HasVerdict() || ch.missedFault() {
+	if !ch.Head.HasVerdict() {
 		return false
 	}
 	return ch.hasFault() && (!ch.Head.IsSweep() || ch.Head.IsExploration())
@@ -67,7 +62,7 @@ func (ch Change) metFault() bool {
 // noFaultMet reports whether some client has cases with a fault, but was not affected by the fault in any of them.
 func (c *Comparison) noFaultMet() bool {
 	return slices.ContainsFunc(c.Changes, func(ch Change) bool {
-		isUnmet := ch.missedFault() || (ch.Kind == NotTested && ch.hasFault())
+		isUnmet := ch.Kind == NotTested && ch.hasFault()
 		meets := func(other Change) bool { return other.metFault() && other.Head.Client == ch.Head.Client }
 		return isUnmet && !slices.ContainsFunc(c.Changes, meets)
 	})

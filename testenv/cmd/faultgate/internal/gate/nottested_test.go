@@ -15,7 +15,7 @@ func TestCaseThatTestsNothingIsNamedAndNoGroundToAllow(t *testing.T) {
 		return results.Cell{Case: "orders/one", Verdict: evidence.Environment, ReasonKind: kind, Reason: reason}
 	}
 	type cell = results.Cell
-	timeout, missed := early(evidence.BeforeFault, "no send to orders-x1 in 10.2s"), runOfLetter('m')
+	timeout := early(evidence.BeforeFault, "no send to orders-x1 in 10.2s")
 	unapplied, down := early(evidence.FaultFailed, "apply"), early(evidence.NotStarted, "no Java")
 	unhealed := early(evidence.FaultFailed, "heal")
 	unhealed.Details = runOfLetter('f').Details
@@ -34,9 +34,6 @@ func TestCaseThatTestsNothingIsNamedAndNoGroundToAllow(t *testing.T) {
 		"a fault that stays":        {unhealed, unhealed, cell{}, "undecided", false},
 		"only another broker works": {timeout, timeout, cell{Broker: "pulsar"}, "undecided", false},
 		"no other fault":            {timeout, timeout, cell{NoFault: true}, "undecided", true},
-		"a missed fault":            {missed, missed, cell{}, "allow", true},
-		"the only fault is missed":  {missed, missed, cell{NoFault: true}, "undecided", true},
-		"another client meets one":  {missed, missed, cell{Client: "other"}, "undecided", true},
 	} {
 		test.other.Case, test.other.Test = "orders/other", "TestOther"
 		test.other.Verdict = evidence.Recovered

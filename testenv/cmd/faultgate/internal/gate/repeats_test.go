@@ -37,7 +37,6 @@ func runOfLetter(letter byte) results.Cell {
 		'o': {Verdict: evidence.NotRecovered, FailedChecks: []evidence.FailedCheck{loss}, Details: took(37_000)},
 		'O': {Verdict: evidence.NotRecovered, FailedChecks: []evidence.FailedCheck{loss}, Details: took(2_000)},
 		'n': {Verdict: evidence.NotRun},
-		'm': {Verdict: evidence.Recovered, Warnings: []evidence.FailedCheck{{Check: evidence.FaultMetCheck, Symptom: evidence.Violation, Warning: true}}},
 		'C': fails(known, evidence.FailedCheck{Check: evidence.ScenarioCheck, Symptom: evidence.Panic, Follows: stall.Check}),
 		's': fails(stall),
 		'l': fails(loss),
@@ -109,7 +108,6 @@ func TestGateRepeatsUntilTheDecisionIsSettled(t *testing.T) {
 		"a shared loss in an overlong fault": {"O", "o", "undecided", "1 failing on both sides; " + nothingPassed},
 		"the base lacks the feature":         {"n", "k", "allow", "1 known failure"},
 		"a new feature has an unknown bug":   {"n", "s", "undecided", "1 failing without a base"},
-		"the client misses the fault":        {".", "m", "undecided", "1 unchanged; " + noFaultMet},
 		"head never starts":                  {"..", "bb", "block", "1 regressed"},
 		"base never starts":                  {"bb", "..", "allow", "1 fixed"},
 		"one false start":                    {"...", "b..", "allow", "1 flaky"},
@@ -309,13 +307,6 @@ func TestFindingOfAFeatureThatTheBaseLacksIsAKnownFailure(t *testing.T) {
 	r := Results{Base: &results.Report{Cells: []results.Cell{runOfLetter('n')}}, Head: &results.Report{Cells: []results.Cell{runOfLetter('s')}}}
 	c := Decide(r, Policy{AddedBugs: []string{"orders/one"}})
 	require.Equal(t, "allow: 1 known failure", c.Decision()+": "+c.Closing())
-}
-
-func TestCaseWhoseClientMissesTheFaultIsNamedAndNeedsNoRun(t *testing.T) {
-	c := Decide(Results{Base: results.NewReport(), Head: &results.Report{Cells: []results.Cell{runOfLetter('m')}}}, Policy{Quick: true})
-	require.Equal(t, "undecided", c.Decision())
-	require.Empty(t, c.Needs.Base)
-	require.Equal(t, []string{"not tested: orders/one: the client did not meet the fault"}, c.Remarks())
 }
 
 func TestUnsettledFailureOfAnOptionalTestDecidesOnlyIfItLooksLikeARegression(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 // Cell is the result of one case with one client, broker and runtime.
 type Cell struct {
 	Case string `json:"case"`
-	// Kind says whether the case is, for example, a sweep or a trial. If an older test or report leaves it empty, the
-	// methods of Cell derive it from the case's name.
+	// Kind says whether the case is, for example, a sweep or a trial. If it is empty, the methods of Cell derive it from
+	// the case's name.
 	Kind evidence.Kind `json:"kind,omitempty"`
 	// Claim is a sentence that states what must hold. Reports of earlier versions have none.
 	Claim string `json:"claim,omitempty"`
@@ -102,6 +102,8 @@ type Cell struct {
 	pairedAs string
 	// crashed marks a case that crashed its process. absent marks a placeholder for a case that the base lacks.
 	crashed, absent bool
+	// missedFault marks a stored run that only warned that its fault had not affected the client, so its pass proves nothing.
+	missedFault bool
 }
 
 // listing holds the attributes that tests report only when the cases are listed. The combinations are JSON.
@@ -240,9 +242,4 @@ func (c *Cell) clientWarnings() []evidence.FailedCheck {
 	return seq.Filter(c.Warnings, func(f evidence.FailedCheck) bool {
 		return f.Check != evidence.FaultMetCheck && f.Check != evidence.RecoverySeenCheck
 	})
-}
-
-// MissedFault reports whether the run passed without the fault affecting its client, so that it may prove nothing.
-func (c *Cell) MissedFault() bool {
-	return c.Holds() && slices.ContainsFunc(c.Warnings, func(f evidence.FailedCheck) bool { return f.Check == evidence.FaultMetCheck })
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
 
-// kindOf returns the kind that a test has reported. Older tests and reports have none, so it follows from the name of
-// their case: PKG/sweep/CLIENT, PKG/explore/CLIENT, or one of these and a trial.
+// kindOf returns the kind that a test has reported. Findings, stored reports and tests that have not run may have only the name of
+// their case, from which it follows: PKG/sweep/CLIENT, PKG/explore/CLIENT, or one of these and a trial.
 func kindOf(reported evidence.Kind, name string) evidence.Kind {
 	if reported != "" {
 		return reported

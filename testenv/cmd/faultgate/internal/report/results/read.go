@@ -143,6 +143,7 @@ func parse(text []byte, q *quota) (*Report, error) {
 		default:
 			return nil, fmt.Errorf("cell %d, %q, has the verdict %q, which this version does not know", i+1, c.Case, c.Verdict)
 		}
+		r.Cells[i].migrate()
 	}
 	return r, nil
 }

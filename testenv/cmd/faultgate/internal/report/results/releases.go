@@ -88,7 +88,7 @@ func (r *Report) ReleasesOf(side evidence.Blame) Releases {
 		case c.Fails():
 			a.Failed++
 			all.failures[of][strings.Join(seq.Map(c.FailedChecks, evidence.FailedCheck.String), "\n")] = true
-		case c.Holds() && !c.MissedFault():
+		case c.Holds() && !c.missedFault:
 			a.Passed++
 		}
 		runs[release] = a

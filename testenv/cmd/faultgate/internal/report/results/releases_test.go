@@ -27,7 +27,10 @@ func TestFailureSaysFirstThatAnotherReleasePasses(t *testing.T) {
 		return c
 	}
 	fails := func(c *Cell) { c.Verdict = evidence.NotRecovered }
-	missesFault := func(c *Cell) { c.Warnings = []evidence.FailedCheck{{Check: evidence.FaultMetCheck}} }
+	missesFault := func(c *Cell) {
+		c.Warnings = []evidence.FailedCheck{{Check: evidence.FaultMetCheck}}
+		c.migrate()
+	}
 	newBroker, newClient := passes("v1", "4"), passes("v2", "3")
 	oldBroker := passes("v1", "2")
 	for name, tt := range map[string]struct {
