@@ -16,11 +16,15 @@ import (
 // queued is how many messages are appended before each reset.
 const queued = 10
 
-// resetWithFullQueue hangs the handler, and resets the connection whenever the queue has filled. It does so
-// three times, because a client that loses its queue may keep it if its first reconnect fails.
+// A client's queue is reset at least minResets times, and at most maxResets times.
+const minResets, maxResets = 3, 10
+
+// resetWithFullQueue hangs the handler, and resets the connection whenever the queue has filled. It continues until the broker
+// accepts a client's first attempt to subscribe again. The broker rejects that if it has not noticed the reset yet, and a
+// client that loses its queue may get it back with its second attempt.
 func (d *driver) resetWithFullQueue(r *conformance.Run) {
 	r.Do(conformance.Idle, conformance.HangHandler)
-	for range 3 {
+	for resets := 1; resets <= maxResets; resets++ {
 		if !r.Prepare("the reference client appends a backlog", func(ctx context.Context) error { return r.Append(ctx, queued) }) {
 			return
 		}
@@ -28,6 +32,7 @@ func (d *driver) resetWithFullQueue(r *conformance.Run) {
 		if !r.Await(check.ConsumerPrefetches, conformance.Succeeds(d.isFull(&oldAddress))) {
 			return
 		}
+		before := d.sent("SUBSCRIBE")
 		r.Inject(d.broker.ResetConnections())
 		reconnected := func(ctx context.Context) error {
 			address, _, err := d.consumer(ctx)
@@ -37,6 +42,10 @@ func (d *driver) resetWithFullQueue(r *conformance.Run) {
 			return err
 		}
 		if !r.Await(check.ConsumerReconnects, conformance.Succeeds(reconnected)) {
+			return
+		}
+		attempts := d.sent("SUBSCRIBE") - before
+		if resets >= minResets && attempts <= 1 {
 			return
 		}
 	}
