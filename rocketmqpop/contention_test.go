@@ -14,7 +14,7 @@ import (
 // locks the group and topic for each pop. Up to 5.5.0, it returns an empty response to a retry that finds the lock
 // taken. incident_test.go shows how that blocks the queue.
 func TestConcurrentRetriesNeverGetEmptyResponse(t *testing.T) {
-	t.Parallel()
+	// The test is not parallel, because its retries occupy the threads of a broker that other cases share.
 	env := testenv.Incident(t, "https://github.com/apache/rocketmq/issues/10827", testenv.NoClient, contention)
 
 	// Setup and fault: two messages are popped and not acknowledged. That pop is then retried in rounds of 16 and of

@@ -20,7 +20,7 @@ import (
 // For push consumers the proxy renews the invisible time, for up to three hours. The workaround without an upgrade is
 // to stop the client, which ends the renewal.
 func TestRetryAfterLostAnswerUnblocksQueue(t *testing.T) {
-	t.Parallel()
+	// The test is not parallel, because its retries occupy the threads of a broker that other cases share.
 	env := testenv.Incident(t, "https://github.com/apache/rocketmq/issues/10827", testenv.NoClient, lostResponse)
 
 	// Setup: a broker with PopKv (popConsumerKVServiceEnable) has a FIFO queue with the messages 0 and 1.
