@@ -4,13 +4,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
-	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
-
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
 
 const repeatAdvice = "if the repeats are meant, set Repeats in the topic's Spec"
@@ -72,8 +71,8 @@ func (t *Topic) judgeRewind(topic *check.Topic) bool {
 	return t.judgeWith(topic, c, t.signsOfRewind)
 }
 
-// awaitRedeliveries waits until each message delivered so far is acknowledged or past its redelivery time, or until a
-// duplicate is found.
+// awaitRedeliveries waits until each message delivered so far is acknowledged, a dead letter or past its redelivery time, or
+// until a duplicate is found.
 func (t *Topic) awaitRedeliveries(hasDuplicate func() bool) {
 	t.report.T.Helper()
 	counted := t.owners.Leases.Tally()
@@ -85,7 +84,8 @@ func (t *Topic) awaitRedeliveries(hasDuplicate func() bool) {
 		horizon = tally.Later(horizon, m.Due)
 	}
 	isDue := func(m tally.Message) bool {
-		return m.Acknowledged.IsZero() && !m.Due.After(horizon) && time.Since(m.Due) < t.scaled(waits.Redelivery)
+		isOpen := m.Acknowledged.IsZero() && !m.IsForwarded
+		return isOpen && !m.Due.After(horizon) && time.Since(m.Due) < t.scaled(waits.Redelivery)
 	}
 	isSettled := func() bool { return hasDuplicate() || !slices.ContainsFunc(counted.Messages(t.groupName), isDue) }
 	t.awaitThat(check.ConsumerLimit, isSettled)

@@ -15,12 +15,14 @@ const (
 	SendMessage    = "SendMessage"
 	ReceiveMessage = "ReceiveMessage"
 	AckMessage     = "AckMessage"
+	// forwardMessage moves a message that has used up its retries to the dead letters.
+	forwardMessage = "ForwardMessageToDeadLetterQueue"
 	// Telemetry is the only method in which the client sends a stream.
 	Telemetry = "Telemetry"
 )
 
 var (
-	brokerMethods = []string{SendMessage, ReceiveMessage, AckMessage, "ChangeInvisibleDuration", "ForwardMessageToDeadLetterQueue"}
+	brokerMethods = []string{SendMessage, ReceiveMessage, AckMessage, "ChangeInvisibleDuration", forwardMessage}
 	routeMethods  = []string{"QueryRoute", "QueryAssignment"}
 	// Methods are those of the proxy's MessagingService that faults can select.
 	Methods = slices.Concat(brokerMethods, routeMethods, []string{"EndTransaction", "Heartbeat", "NotifyClientTermination", Telemetry})

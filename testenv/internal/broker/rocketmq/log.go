@@ -29,7 +29,7 @@ func subjectOf(method string, message []byte) (s requestlog.Subject) {
 		s.Group = first
 		s.Topic = FirstResource(request.Nested(2))
 		s.Options = optionsOfReceive(request)
-	case AckMessage, "ForwardMessageToDeadLetterQueue", "ChangeInvisibleDuration":
+	case AckMessage, forwardMessage, "ChangeInvisibleDuration":
 		s.Group = first
 		s.Topic = second
 	case "QueryAssignment":

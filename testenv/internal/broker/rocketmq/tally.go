@@ -88,6 +88,10 @@ func noteCall(c *tally.Conn, kind tally.Kind, call rawgrpc.Call, deadline time.T
 			}
 		}
 	}
+	if kind.Name == forwardMessage && code == popOK {
+		request := fields(call.Request)
+		c.Forward(tally.Source{Group: FirstResource(request), Topic: request.Nested(2).Text(2)}, hashOf(request.Nested(4)))
+	}
 	return resultOf(call)
 }
 

@@ -45,6 +45,8 @@ type Message struct {
 	// have been applied.
 	Acknowledged time.Time
 	IsInDoubt    bool
+	// IsForwarded says that the broker has moved it to the dead letters since its latest delivery, so that it is not due again.
+	IsForwarded bool
 	// Deliveries is how often the client has received it.
 	Deliveries int
 	// Times has the time of each delivery. It is nil if there was only one, or if there were many.
@@ -278,6 +280,16 @@ func (c *Conn) TryToAcknowledgeInDoubt(source Source, id int64) {
 			t.stream(source).open[id] = m
 		}
 		t.stream(source).owed.pay(id, id)
+	})
+}
+
+// Forward records that the broker has moved a message to the group's dead letters at the client's request.
+func (c *Conn) Forward(source Source, id int64) {
+	c.update(func(t *Tally, _ time.Time) {
+		if m, open := t.stream(source).open[id]; open {
+			m.IsForwarded = true
+			t.stream(source).open[id] = m
+		}
 	})
 }
 
