@@ -6,9 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
-
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
 )
 
 // commitRhythm is how a consumer commits while no fault disturbs it.

@@ -5,8 +5,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/workload/backend"
-
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
@@ -14,6 +12,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/workload/backend"
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/clientcall"
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/report"
 )

@@ -6,11 +6,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
-	"github.com/brokerfault/brokerfault/testenv/internal/workload/backend"
-
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/workload/backend"
 )
 
 func (b *base) committed(ctx context.Context) ([]int64, error) {

@@ -6,10 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
-
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
@@ -41,7 +40,7 @@ func (t *Topic) expectFirstCommit(topic *check.Topic) (await func()) {
 		return nil
 	}
 	commits := !t.spec.OwnOffsets && t.hasJoined()
-	if t.appended && (commits || countStored(topic, isUnhandled) > 0) {
+	if t.appended && (commits || topic.Query(check.CountUnhandled) > 0) {
 		return nil
 	}
 	t.env.Note("the fault waits for the consumer to commit what it has handled")
@@ -82,7 +81,7 @@ func handledUpTo(topic *check.Topic) []int64 {
 		for p := range v.Deliverable() {
 			switch {
 			case ended[p.Partition]:
-			case isUnhandled(p):
+			case p.NeedsHandling():
 				// The messages of a Pulsar batch share an offset.
 				offsets[p.Partition] = min(offsets[p.Partition], p.Offset)
 				ended[p.Partition] = true
@@ -220,7 +219,7 @@ func (t *Topic) confirmBehind(topic *check.Topic, limit time.Duration) (*check.T
 	}
 	t.await(goal{budget: first, holds: func() bool {
 		t.noteAcknowledgements(later)
-		return keepsDistance() || later.Holds(check.ConsumerCommits) && countStored(later, isUnhandled) == 0
+		return keepsDistance() || later.Holds(check.ConsumerCommits) && later.Query(check.CountUnhandled) == 0
 	}})
 	if keepsDistance() && t.awaitCommitted(later, goal{budget: limit}) == nil && keepsDistance() {
 		return later, len(tail)

@@ -46,18 +46,22 @@ func (t *Topic) awaitHandled(topic *check.Topic, a allowance) (took time.Duratio
 	g := goal{budget: a.limit, holds: func() bool {
 		t.report.T.Helper()
 		review()
-		if topic.Holds(c) {
+		isHandled := topic.Holds(c)
+		if isHandled {
 			t.results.requireResults() // A result may have disappeared since the latest read.
+			isHandled = topic.Holds(c)
 		}
-		return topic.Holds(c) || lost != 0 || a.isCutShort
+		return isHandled || lost != 0 || a.isCutShort
 	}}
 	if a.isRenewed {
-		g.remaining = func() int { return countStored(topic, isUnhandled) }
+		g.remaining = func() int { return topic.Query(check.CountUnhandled) }
 	}
 	t.releaseDiscarded(topic)
 	took, isDecided := t.await(g)
 	if !isDecided {
 		g.budget = t.timeHidden(topic)
+	}
+	if !isDecided && g.budget > 0 {
 		more, _ := t.await(g)
 		took += more
 	}
@@ -228,7 +232,7 @@ func (t *Topic) countPassed(topic *check.Topic) int {
 	if t.spec.AnyOrder || len(topic.Query(check.Overtaken)) == 0 {
 		return 0
 	}
-	n := countStored(topic, isUnhandled)
+	n := topic.Query(check.CountUnhandled)
 	if len(t.findUnfinished(topic)) < n {
 		return 0
 	}

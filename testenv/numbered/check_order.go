@@ -4,12 +4,11 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/workload/backend"
-
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
+	"github.com/brokerfault/brokerfault/testenv/internal/workload/backend"
 )
 
 // withSeveralQueues is the hint for a case with OnlyQueues, because Send cannot tell which producer has queued a message.

@@ -53,7 +53,7 @@ func (ex *explainer) considerFormat(c check.Check, topic *check.Topic, unhandled
 		return c
 	}
 	position := ex.position()
-	isCommitted := func(p check.Placed) bool { return isUnhandled(p) && p.Below(position) }
+	isCommitted := func(p check.Placed) bool { return p.NeedsHandling() && p.Below(position) }
 	if c.Symptom == evidence.Loss || !ex.backend.HidesDelivered() && countStored(topic, isCommitted) > 0 {
 		ex.owners.Reject("the consumer has handled the case's own messages, and lacks only some that the reference client has "+
 			"appended (%v): %s; otherwise call Feed before the fault, so that they count", err, formatAdvice)

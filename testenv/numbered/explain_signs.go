@@ -5,8 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/workload/backend"
-
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/tally"
@@ -14,6 +12,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/judge"
+	"github.com/brokerfault/brokerfault/testenv/internal/workload/backend"
 )
 
 // facts are all that the rules of blame know. Each rule is a pure function that compares the requests of the topic's

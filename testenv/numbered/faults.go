@@ -1,10 +1,9 @@
 package numbered
 
 import (
-	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
-
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
 )
 
@@ -44,7 +43,7 @@ func (t *Topic) noteStateBefore(next lifecycle.Fault) {
 	t.prepareTakeover(next)
 	if t.appended && next.OfBroker && !t.owners.Faults.AnyActive() {
 		t.backlog, t.backlogErr = t.readWithoutAppending(waits.BestEffort)
-		if t.backlogErr == nil && countStored(t.backlog, isUnhandled) == 0 {
+		if t.backlogErr == nil && t.backlog.Query(check.CountUnhandled) == 0 {
 			t.backlog = nil
 		}
 	}

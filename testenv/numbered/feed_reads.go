@@ -9,10 +9,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
-
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
@@ -138,11 +137,9 @@ func countStored(topic *check.Topic, meets func(check.Placed) bool) int {
 	})
 }
 
-func isUnhandled(p check.Placed) bool { return p.NeedsHandling() }
-
 func hasDeliveries(s *history.State) bool {
 	for id := range s.All().IDs() {
-		if len(s.Record(id).Deliveries) > 0 {
+		if isDelivered, _, _ := s.Progress(id); isDelivered {
 			return true
 		}
 	}

@@ -8,13 +8,12 @@ import (
 	"math"
 	"slices"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/workload/backend"
-
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/kafka/reference"
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
+	"github.com/brokerfault/brokerfault/testenv/internal/workload/backend"
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/store"
 )
 
@@ -246,7 +245,7 @@ func (rc *recorder) releaseCompacted(topic *check.Topic) {
 		passed = rc.findSuperseded(v, rc.findReplaced(v, undelivered))
 		// Each replica has its own cleaner, so the consumer may have read one that was further ahead.
 		omitted = rc.findSuperseded(v, idsOf(v.Where(func(p check.Placed) bool {
-			return rc.traits.HasReplicas && isUnhandled(p) && demands[p.Partition].Omits(p.Offset)
+			return rc.traits.HasReplicas && p.NeedsHandling() && demands[p.Partition].Omits(p.Offset)
 		})))
 		return slices.ContainsFunc(passed, func(id history.ID) bool { return v.Record(id).Handled == 0 })
 	})

@@ -7,12 +7,11 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
-	"github.com/brokerfault/brokerfault/testenv/internal/workload/backend"
-
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
+	"github.com/brokerfault/brokerfault/testenv/internal/workload/backend"
 )
 
 // poison is what a topic knows about the messages of [Spec.Poison], apart from their history.

@@ -145,9 +145,9 @@ func (rc *recorder) timeHidden(topic *check.Topic) time.Duration {
 	delivered := rc.backend.Deliveries()
 	hidden := countStored(topic, func(p check.Placed) bool {
 		m := delivered.Of(p)
-		return isUnhandled(p) && m.Deliveries > 0 && m.Acknowledged.IsZero() && m.Delivered.Before(*ended)
+		return p.NeedsHandling() && m.Deliveries > 0 && m.Acknowledged.IsZero() && m.Delivered.Before(*ended)
 	})
-	if hidden == 0 || hidden < countStored(topic, isUnhandled) && !rc.spec.FIFO { // In a FIFO topic, the others wait for those.
+	if hidden == 0 || hidden < topic.Query(check.CountUnhandled) && !rc.spec.FIFO { // In a FIFO topic, the others wait for those.
 		return 0
 	}
 	return max(0, rc.scaled(waits.Hidden)-poll.Since(*ended))

@@ -11,13 +11,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
-	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
-
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
-	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/observed"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/report"
 )
 
@@ -122,11 +120,7 @@ func (d *deliveryTest) start(open func() (SendFunc, io.Closer, error)) {
 		return call, producer, nil
 	})
 	d.hasSeenError.Store(false)
-	retriesBlindly := slices.Contains(d.owners.Leases.Observed().Values(observed.Idempotence), "off")
-	if retriesBlindly && !d.spec.ExactlyOnce && !d.spec.Repeats {
-		d.owners.Judge.NotApplicable(check.TopicNoDuplicates.ID, "the producer is not idempotent; set ExactlyOnce to forbid duplicates")
-		d.spec.Repeats = true
-	}
+	d.forcesRetries = true
 }
 
 // step runs the steps of one fault, unless a check has failed. It reads the topic back, so that a failure follows its own fault.

@@ -3,9 +3,8 @@ package numbered
 import (
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
-
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
 )
 
 // RequireHandled checks the consumer of the topic:

@@ -4,10 +4,9 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
-
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/observed"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
@@ -158,13 +157,17 @@ func (t *Topic) judgeStoredDuplicates(topic *check.Topic) {
 	c := check.TopicNoDuplicates
 	const ifAllowed = "if the producer may store a retry twice, set Repeats in the topic's Spec"
 	c.Hint = ifAllowed
+	retriesBlindly := slices.Contains(t.owners.Leases.Observed().Values(observed.Idempotence), "off")
 	switch {
 	case t.spec.Repeats:
 		return
 	case !t.traits.Deduplicates && !t.spec.ExactlyOnce:
 		t.owners.Judge.NotApplicable(c.ID, "the broker may store a retry twice; set ExactlyOnce to forbid that")
 		return
-	case slices.Contains(t.owners.Leases.Observed().Values(observed.Idempotence), "off"):
+	case retriesBlindly && t.forcesRetries && !t.spec.ExactlyOnce:
+		t.owners.Judge.NotApplicable(c.ID, "the producer is not idempotent; set ExactlyOnce to forbid duplicates")
+		return
+	case retriesBlindly:
 		c.Hint = "make the producer idempotent, and leave retries to it; " + ifAllowed
 	}
 	t.judgeWith(topic, c, t.signsOfRepeatedSends)

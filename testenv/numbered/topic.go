@@ -43,6 +43,8 @@ type Topic struct {
 	deployments *deployments
 	// headStart is nil unless the topic's next check can skip waits.
 	headStart *headStart
+	// forcesRetries says that the topic's own faults make the producer repeat a send that was stored.
+	forcesRetries bool
 }
 
 // NewTopic creates a topic, and on RocketMQ its group. From then on, each fault must affect the client, as in a

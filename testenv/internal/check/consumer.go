@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
 
@@ -136,11 +137,20 @@ func removedUnhandled(v *View) []Violation {
 
 // Unhandled returns the stored records that are not handled, apart from the poison ones.
 func Unhandled(v *View) []Violation {
-	needsHandling := func(id history.ID) bool {
-		_, needs, _ := v.Progress(id)
-		return needs
+	return v.whereAmong(v.deliverableIf(v.needsHandling), Placed.NeedsHandling)
+}
+
+// CountUnhandled returns how many records [Unhandled] would return, without loading them.
+func CountUnhandled(v *View) (n int) {
+	for _, records := range v.Read.Partitions {
+		n += seq.Count(records, func(r history.Stored) bool { return r.ID != 0 && v.needsHandling(r.ID) && !v.is(r.ID, history.Aborted) })
 	}
-	return v.whereAmong(v.deliverableIf(needsHandling), Placed.NeedsHandling)
+	return n
+}
+
+func (v *View) needsHandling(id history.ID) bool {
+	_, needs, _ := v.Progress(id)
+	return needs
 }
 
 // Uncommitted returns the stored records that were not seen to be committed.
