@@ -59,6 +59,7 @@ func (e *Env) Busy(open func() (call Probe, client io.Closer, err error)) *BusyC
 	if open == nil {
 		e.environmentf(evidence.BadScenario, "Busy needs a function that opens the client")
 	}
+	e.noteFunction()
 	hadConsumer := e.busy.HasEarlierConsumer(e.judge.Activity() > 0)
 	c := &BusyClient{env: e, client: e.busy.Add(open)}
 	c.takeWitness()

@@ -113,10 +113,14 @@ func (c Case) private() *subject.Case {
 		}
 		return converted
 	}
+	var inference *subject.Inference
+	if c.Client.inferred {
+		inference = new(subject.Inference)
+	}
 	return &subject.Case{
 		Name: c.Name, Claim: c.Claim, Issue: c.Issue, Broker: strings.ToLower(c.Broker), Client: c.Client.private(), About: c.About,
 		NoFault: c.NoFault, Shares: c.Shares, Concurrent: c.Concurrent, Cohort: c.Cohort, Help: c.Help,
-		KnownBad: convert(c.KnownBad), KnownGood: convert(c.KnownGood),
+		KnownBad: convert(c.KnownBad), KnownGood: convert(c.KnownGood), Inference: inference,
 	}
 }
 
@@ -129,7 +133,7 @@ type Client struct {
 	// Symbol is any function of the module, such as kgo.NewClient, or a value of one of its types that has methods.
 	Symbol any
 
-	none, program bool
+	none, program, inferred bool
 }
 
 // Program returns the [Client] for a test of a program in any language, which is identified only by its name:

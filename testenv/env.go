@@ -149,8 +149,10 @@ func (e *Env) begin() {
 	} else {
 		e.record.Say("case", "%s: %s", e.c.Name, e.c.Claim)
 	}
-	if e.c.Client.IsLibrary() {
-		e.record.ReportClient()
+	if e.c.Tested().IsLibrary() {
+		if !e.c.IsUndecided() {
+			e.record.ReportClient()
+		}
 		e.endIf(checkVersions(e.Context(), e.t, e.c, e.record))
 	}
 }

@@ -1,6 +1,7 @@
 package testenv
 
 import (
+	"context"
 	"strings"
 	"testing"
 
@@ -23,6 +24,40 @@ func TestIncidentDerivesItsCase(t *testing.T) {
 	d, _ = scenario(t, func(tb testing.TB) { Incident(tb, issue, "sarama") })
 	d.RequireVerdict(t, "environment")
 	assert.Contains(t, d.Attrs()["reason"], "the client of Incident is a string")
+}
+
+func TestBeginTakesItsClientFromWhatTheCaseRuns(t *testing.T) {
+	const own, library = "github.com/brokerfault/brokerfault/testenv", "github.com/twmb/franz-go"
+	function := func(e *Env) {
+		e.RunService(func(ctx context.Context) error {
+			<-ctx.Done()
+			return nil
+		})
+	}
+	program := func(e *Env) { e.RunProgram(ProgramSpec{Command: []string{"sleep", "60"}}) }
+	fault := func(e *Env) { e.Inject(Fault{Name: "a fault", Apply: succeeds, Bites: succeeds}) }
+	for name, row := range map[string]struct {
+		broker          string
+		steps           []func(*Env)
+		client, version string
+	}{
+		"nothing":                        {"kafka", nil, own, "^$"},
+		"a function":                     {"kafka", []func(*Env){function}, library, `^v1\.`},
+		"its own steps":                  {"kafka", []func(*Env){fault}, library, `^v1\.`},
+		"a function without a library":   {"pulsar", []func(*Env){function}, own, "^unversioned$"},
+		"a program":                      {"kafka", []func(*Env){program, fault}, "sleep", "^$"},
+		"a program, and then a function": {"kafka", []func(*Env){program, function}, library, `^v1\.`},
+		"a function, and then a program": {"kafka", []func(*Env){function, program}, library, `^v1\.`},
+	} {
+		d, _ := scenario(t, func(tb testing.TB) {
+			e := Begin(tb, Case{Broker: row.broker})
+			for _, step := range row.steps {
+				step(e)
+			}
+		})
+		assert.Subset(t, d.Attrs(), map[string]string{"case": "testenv/double", "client": row.client}, name)
+		assert.Regexp(t, row.version, d.Attrs()["client_version"], name)
+	}
 }
 
 func TestNameOfATestBecomesWords(t *testing.T) {

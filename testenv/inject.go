@@ -33,6 +33,9 @@ func (e *Env) Inject(f Fault) *Injected {
 	if f.Met != nil {
 		e.stopBeforeEarlierCleanups()
 	}
+	if e.c.IsUndecided() { // The test function uses a client itself.
+		e.noteFunction()
+	}
 	e.prepareForFault(f)
 	defer e.record.Announce("the injection of a fault (" + f.Name + ")")()
 	i := e.applyAndProve(f)

@@ -90,6 +90,7 @@ func (e *Env) RunProgram(spec ProgramSpec) *Service {
 	built()
 	e.endIfNotStarted(err)
 	e.faults.Clock.Postpone(poll.Since(began))
+	e.noteProgram(program.NameOf(template.Args))
 	e.endIfNotStarted(e.record.ReportProgram(template.Args[0]))
 	return e.deploy(program.Deployment{Template: &template})
 }

@@ -36,6 +36,7 @@ func (e *Env) RunService(run func(ctx context.Context) error) *Service {
 	if run == nil {
 		e.environmentf(evidence.BadScenario, "RunService needs the function that runs the service")
 	}
+	e.noteFunction()
 	e.judge.NoteService(e.services.IsOfReplaced)
 	e.stopBeforeEarlierCleanups()
 	return &Service{runner: e.services.Start(e.scope, e.leases, e.record, e.judge, service.Body{Run: run})}

@@ -218,7 +218,7 @@ func (l *Lease) nodeRecognizer() func(first []byte) bool {
 	case l.shared:
 	case l.plan.Name == "kafka" && l.plan.UsesLinks:
 		return isRequestOfKafkaNode
-	case l.plan.Name == "pulsar" && len(version) > 0 && !l.set.o.Case.Client.IsProgram:
+	case l.plan.Name == "pulsar" && len(version) > 0 && !l.set.o.Case.Tested().IsProgram:
 		// The Java client in a broker sends the broker's version. A program under test is excluded, because its client
 		// may have the same version.
 		return func(connect []byte) bool { return bytes.Contains(connect, version) }

@@ -20,6 +20,8 @@ type Case struct {
 	OfSuite bool
 	// OfUser says that the test is outside brokerfault's own packages.
 	OfUser bool
+	// Inference is nil if the case names its client. Otherwise Client is the test's package, and [Case.Tested] is more exact.
+	Inference *Inference
 }
 
 // Client is the internal form of testenv.Client.

@@ -47,18 +47,18 @@ func (c *Case) broker() string { return cmp.Or(c.Broker, evidence.BrokerOf(built
 // Library returns the client's module and version. If the client is a wrapper, it returns those of the underlying
 // library.
 func (c *Case) Library() (module, version string) {
-	if !c.Client.IsLibrary() {
+	if !c.Tested().IsLibrary() {
 		return "", ""
 	}
-	l := c.Client.Built().Library(c.broker())
+	l := c.Tested().Built().Library(c.broker())
 	return l.Module, versionOf(l.Source)
 }
 
 // BaseRelease returns the release that the library is based on if it is built from a directory or a fork, and otherwise "".
-func (c *Case) BaseRelease() string { return built.BaseOf(c.Client.Built().Library(c.broker())) }
+func (c *Case) BaseRelease() string { return built.BaseOf(c.Tested().Built().Library(c.broker())) }
 
 // BuiltOn returns the underlying libraries of a wrapper, each as "MODULE VERSION", separated by commas.
-func (c *Case) BuiltOn() string { return Describe(c.Client.Built().Under(c.broker())) }
+func (c *Case) BuiltOn() string { return Describe(c.Tested().Built().Under(c.broker())) }
 
 // Describe returns each library as "MODULE VERSION", separated by commas.
 func Describe(libraries []pins.Dependency) string {
@@ -68,10 +68,10 @@ func Describe(libraries []pins.Dependency) string {
 // ChosenClients returns what faultgate chose to build, by module, for the case's client, its underlying libraries, and
 // their submodules.
 func (c *Case) ChosenClients() map[string]string {
-	if c.Client.IsProgram { // It may use any of them.
+	if c.Tested().IsProgram { // It may use any of them.
 		return evidence.ChosenClients()
 	}
-	client := c.Client.Built()
+	client := c.Tested().Built()
 	used := []string{client.Path}
 	for _, d := range client.Under(c.broker()) {
 		used = append(used, d.Module)
@@ -87,7 +87,7 @@ func (c *Case) ChosenClients() map[string]string {
 
 // CheckVersions returns an error if the result would be about another client or version than the service uses.
 func (c *Case) CheckVersions(ctx context.Context) (warning string, err error) {
-	client := c.Client.Built()
+	client := c.Tested().Built()
 	if err := client.Validate(); err != nil {
 		return "", evidence.Environmentf(evidence.BadScenario, "%v", err)
 	}

@@ -92,5 +92,5 @@ func describeBlockages(sampled [][][]runtime.Frame, modules []string) (lines []s
 // clientModules returns the module of the client under test, and that of its library.
 func (j *Judge) clientModules() []string {
 	library, _ := j.c.Library()
-	return seq.Filter([]string{library, j.c.Client.Module}, func(module string) bool { return module != "" })
+	return seq.Filter([]string{library, j.c.Tested().Module}, func(module string) bool { return module != "" })
 }

@@ -137,7 +137,7 @@ func (j *Judge) hint(f failure) string {
 	case isClientStall && isUntried && j.c.Help == "":
 		hints = append(hints, "no wait had passed before the fault: try the same function there with Within, to see that it can succeed")
 	case f.AtFault != evidence.Client || j.c.Help == "" || j.isLibraryAlone():
-	case j.c.Client.IsProgram:
+	case j.c.Tested().IsProgram:
 		hints = append(hints, "usual causes: "+j.c.Help)
 	case hasSameVersions() && (command != "" || suggestsBug):
 	case command != "":
@@ -176,11 +176,11 @@ func (j *Judge) observedCause(f failure) observed.Cause {
 	// A fault that hits neither the links nor the service is assumed to move leaders. If the client is a program, such a
 	// fault hits the program instead, so only the faults of the broker count.
 	movesLeaders := func(i *lifecycle.Injection) bool {
-		return i.OfBroker || (!i.OfLinks && !i.OfClient && !j.c.Client.IsProgram)
+		return i.OfBroker || (!i.OfLinks && !i.OfClient && !j.c.Tested().IsProgram)
 	}
 	failover := slices.ContainsFunc(j.leases.All(), hasFollowers) && j.faults.Any(movesLeaders)
 	return j.leases.Observed().Explain(observed.Failure{
-		Check: f.Check, Symptom: f.Symptom, Failover: failover, OfOutput: j.c.OfSuite && j.c.Client.IsProgram,
+		Check: f.Check, Symptom: f.Symptom, Failover: failover, OfOutput: j.c.OfSuite && j.c.Tested().IsProgram,
 	})
 }
 

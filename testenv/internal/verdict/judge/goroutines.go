@@ -41,7 +41,7 @@ type goroutines struct {
 // WatchGoroutines begins to take a goroutine profile each second, if the case has a broker and a client in this process.
 // Call it before each wait and each fault, because the case may have started a further broker.
 func (j *Judge) WatchGoroutines() {
-	if !j.JudgesClient() || !j.c.Client.IsLibrary() {
+	if !j.JudgesClient() || !j.c.Tested().IsLibrary() {
 		return
 	}
 	g := &j.goroutines
@@ -119,9 +119,9 @@ func (j *Judge) newSuspect() *monitor.Suspect {
 		Test: j.t.Name(), Run: run, Entry: frames[len(frames)-2].Function, IsOfService: isOfService,
 		Caller: panicking.FunctionName(RunCall), Prober: panicking.FunctionName(runProbe),
 	}
-	if j.c.Client.Module != "" {
+	if j.c.Tested().Module != "" {
 		library, _ := j.c.Library()
-		s.Modules = []string{library, j.c.Client.Module}
+		s.Modules = []string{library, j.c.Tested().Module}
 	}
 	return s
 }

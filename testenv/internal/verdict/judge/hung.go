@@ -45,7 +45,7 @@ func (j *Judge) hungCall(err error) string {
 		budget = broken.Budget
 	}
 	began := j.probeBegan.Load()
-	if !errors.Is(err, poll.ErrHung) || j.c.Client.Module == "" {
+	if !errors.Is(err, poll.ErrHung) || j.c.Tested().Module == "" {
 		return ""
 	}
 	if began == nil || poll.Since(*began) < budget/2 {
@@ -54,15 +54,15 @@ func (j *Judge) hungCall(err error) string {
 	return j.functionInProbe()
 }
 
-func (j *Judge) functionInProbe() string { return j.functionBelow(runProbe, j.c.Client.Module) }
+func (j *Judge) functionInProbe() string { return j.functionBelow(runProbe, j.c.Tested().Module) }
 
 // describeHungCall returns the clause that names the function in which the call of a busy client hangs, or "".
 func (j *Judge) describeHungCall(err error) string {
-	if !errors.Is(err, ErrCallHangs) || j.c.Client.Module == "" {
+	if !errors.Is(err, ErrCallHangs) || j.c.Tested().Module == "" {
 		return ""
 	}
 	library, _ := j.c.Library() // The library's function says more than the wrapper's.
-	if function := j.functionBelow(RunCall, library, j.c.Client.Module); function != "" {
+	if function := j.functionBelow(RunCall, library, j.c.Tested().Module); function != "" {
 		return "; it hangs in " + function
 	}
 	return ""

@@ -28,7 +28,7 @@ import (
 // library, all inferred, because it may work around a bug. A client built from a directory or a fork inherits the open
 // bugs of the release that it is based on.
 func (j *Judge) knownBad() (tested, inferred []evidence.Combination) {
-	own := j.c.Client.Version()
+	own := j.c.Tested().Version()
 	if len(j.c.KnownBad) == 0 {
 		return nil, nil
 	}
@@ -63,7 +63,7 @@ func (j *Judge) appliesToBroker(c evidence.Combination) bool {
 
 // fixedIn returns the first release of the client that is known to fix a listed bug on this broker, or "".
 func (j *Judge) fixedIn(bug evidence.Combination) string {
-	return bug.FixedIn(j.c.Client.Version(), seq.Filter(j.c.KnownBad, j.appliesToBroker), seq.Filter(j.c.KnownGood, j.appliesToBroker))
+	return bug.FixedIn(j.c.Tested().Version(), seq.Filter(j.c.KnownBad, j.appliesToBroker), seq.Filter(j.c.KnownGood, j.appliesToBroker))
 }
 
 // IsListed reports whether a check is known to fail with the versions of this run. The limit of such a check is not
@@ -168,7 +168,7 @@ func (j *Judge) factsToMatch(f failure) findings.Facts {
 		q.Broker = l.Plan().Name
 		q.BrokerVersion = j.leases.Version()
 	}
-	if f.AtFault != evidence.Broker && j.c.Client.Module != "" {
+	if f.AtFault != evidence.Broker && j.c.Tested().Module != "" {
 		q.Module, q.Version = j.c.Library()
 		q.Version = cmp.Or(j.c.BaseRelease(), q.Version)
 		q.Observed += j.callsToMatch(f)
@@ -208,7 +208,7 @@ func (j *Judge) callsToMatch(f failure) (text string) {
 // isLibraryAlone reports whether a suite's client is named as a library without a wrapper, as in an exported test.
 func (j *Judge) isLibraryAlone() bool {
 	_, client := subject.SplitName(j.c.Name)
-	return j.c.OfSuite && client == evidence.NameWithoutWrapper(j.c.Client.Module)
+	return j.c.OfSuite && client == evidence.NameWithoutWrapper(j.c.Tested().Module)
 }
 
 // libraryAlone returns the faultgate command that repeats a wrapper's case with the library alone, through the

@@ -17,7 +17,7 @@ func (j *Judge) JudgesClient() bool {
 }
 
 // WatchesClient reports whether the client's retries and connections are checked. That applies to a program in any test.
-func (j *Judge) WatchesClient() bool { return j.JudgesClient() || j.c.Client.IsProgram }
+func (j *Judge) WatchesClient() bool { return j.JudgesClient() || j.c.Tested().IsProgram }
 
 // hasClient reports whether the case has a client under test, and no suite that checks it.
 func (j *Judge) hasClient() bool { return !j.c.OfSuite && !j.c.Client.IsNone }

@@ -24,7 +24,7 @@ func (j *Judge) judgesSamples(c check.Check) bool {
 	}
 	hasEnded := j.current().Failed() || j.current().Skipped() || j.ending.Verdict != ""
 	isKnownAndOther := func(f failure) bool { return f.Listed && f.Check != c.ID }
-	return j.c.Client.IsProgram && j.Continues() && !hasEnded && seq.All(j.failures.roots(), isKnownAndOther)
+	return j.c.Tested().IsProgram && j.Continues() && !hasEnded && seq.All(j.failures.roots(), isKnownAndOther)
 }
 
 // judgeSamples applies a rule to the samples, and appends the result to their history.

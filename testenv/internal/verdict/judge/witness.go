@@ -155,12 +155,12 @@ func (j *Judge) suspect() string {
 	switch {
 	case j.c.Client.IsNone:
 		return ""
-	case j.c.Client.IsProgram:
+	case j.c.Tested().IsProgram:
 		return "the service"
 	}
 	module, _ := j.c.Library()
 	namesLibrary := !j.c.OfSuite
-	switch wrapper := j.c.Client.Built().Path; {
+	switch wrapper := j.c.Tested().Built().Path; {
 	case namesLibrary && module != wrapper:
 		return fmt.Sprintf("the client, which is %s, its library %s, or the code that calls it", wrapper, evidence.LibraryName(module))
 	case namesLibrary && module != "":

@@ -261,7 +261,7 @@ func (r *Record) bundleHead(o Outcome) string {
 	}
 	line("unchecked", "%v", o.Omissions)
 	line("test", "%s in %s", r.t.Name(), r.testPackage())
-	line("client", "%s", strings.TrimSpace(r.c.Client.Module+" "+r.c.Client.Version()))
+	line("client", "%s", strings.TrimSpace(r.c.Tested().Module+" "+r.c.Tested().Version()))
 	line("built on", "%s", r.c.BuiltOn())
 	chosen := r.c.ChosenClients()
 	for _, module := range slices.Sorted(maps.Keys(chosen)) {

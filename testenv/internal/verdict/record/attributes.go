@@ -85,8 +85,13 @@ func (r *Record) ReportCase() {
 	if r.c.Issue != "" {
 		r.Attr("issue", r.c.Issue)
 	}
-	r.Attr("client", r.c.Client.Module)
-	r.Attr("client_version", r.c.Client.Version())
+	r.ReportTested()
+}
+
+// ReportTested records the name and the version of the client. faultgate runs a case without a version for any library.
+func (r *Record) ReportTested() {
+	r.Attr("client", r.c.Tested().Module)
+	r.Attr("client_version", seq.When(!r.c.IsUndecided(), r.c.Tested().Version()))
 }
 
 // List records the case's About, KnownBad and KnownGood for faultgate's catalogue of cases.
@@ -106,7 +111,7 @@ func (r *Record) ReportClient() {
 		r.Attr("built_on", on)
 		suffix = ", built on " + on
 	}
-	r.Say("client", "%s %s%s", r.c.Client.Module, r.c.Client.Version(), suffix)
+	r.Say("client", "%s %s%s", r.c.Tested().Module, r.c.Tested().Version(), suffix)
 	if !hasComparedBuild.Swap(true) {
 		if text := built.Differences(); text != "" {
 			r.Say("client", "%s", text)
@@ -126,7 +131,7 @@ func (r *Record) ReportBuiltOn(libraries []pins.Dependency) {
 // returns an error unless the program has the same version.
 func (r *Record) ReportProgram(path string) error {
 	libraries := built.ClientsOfProgram(path)
-	if r.c.Client.IsProgram {
+	if r.c.Tested().IsProgram {
 		r.ReportBuiltOn(libraries)
 	}
 	return r.c.CheckProgram(libraries)

@@ -56,7 +56,7 @@ func (r *Record) replayOf(assignments []string) evidence.Replay {
 		if !replay.Installed {
 			replay.Settings = slices.Concat(tests.GoSettings(), assignments)
 		}
-		client := r.c.Client.Built()
+		client := r.c.Tested().Built()
 		source, selected := client.Source(), tests.Source(client.Path)
 		areKnown := source != (pins.Source{}) && selected != (pins.Source{})
 		// The replay names the source that the test was built with, even if the user gave a query such as "latest".

@@ -178,6 +178,10 @@ func (c Case) writeInto(dir, harness, module string) (WrittenTest, error) {
 	if err != nil {
 		return WrittenTest{}, fmt.Errorf("find the program: %w", err)
 	}
+	if c.Issue == "" && c.Root == "" && c.wrapper == (Wrapper{}) { // The case then finds its client itself.
+		delete(values, "Import")
+		delete(values, "Symbol")
+	}
 	if c.command == nil {
 		s.Red = redArguments(c.Kind, s.Case, module, c.wrapper)
 	}

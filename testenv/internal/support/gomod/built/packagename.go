@@ -22,6 +22,14 @@ func TestPackageName() string {
 	return filepath.Base(dir)
 }
 
+// TestPackage returns the import path of the package whose test runs.
+func TestPackage() string {
+	if info, ok := debug.ReadBuildInfo(); ok && info.Path != "" {
+		return strings.TrimSuffix(info.Path, ".test")
+	}
+	return TestPackageName()
+}
+
 // IsUsersPackage reports whether the running test is outside brokerfault's own packages.
 func IsUsersPackage() bool {
 	type here struct{}
