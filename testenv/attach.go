@@ -57,7 +57,7 @@ type Attached struct {
 
 // AttachKafka puts links (the proxies that inject faults) in front of a running broker that speaks the protocol of
 // Kafka 1.0 or newer. [Kafka.Node] takes that cluster's own IDs. If an address cannot be used, the test ends within
-// seconds, as an environment failure.
+// seconds, as inconclusive.
 func (e *Env) AttachKafka(a Attached) *Kafka {
 	e.t.Helper()
 	k, err := e.holder.AttachKafka(a)

@@ -26,7 +26,7 @@ type Case struct {
 	About About
 	// NoFault declares that the incident needs no fault, so [Env.Inject] is rejected. Every wait then counts toward the
 	// verdict, and its budget is not tripled (see [Env.Within]). Without NoFault, a test that injects no fault ends as
-	// an environment failure.
+	// inconclusive.
 	NoFault bool
 	// Shares declares that the test uses only uniquely named topics, groups and namespaces
 	// ([Env.UniqueName]). It may then reuse the broker of an earlier test of the same package, but not of

@@ -58,7 +58,7 @@ type Env struct {
 // New begins a case, and fails the test if a setting is invalid.
 //
 // Unless the case has [NoClient], each fault has to affect the client, and each recovery has to involve the broker. If the
-// traffic through the links (the proxies in front of the broker) shows otherwise, the test ends as an environment failure.
+// traffic through the links (the proxies in front of the broker) shows otherwise, the test ends as inconclusive.
 func New(t testing.TB, c Case) *Env {
 	t.Helper()
 	if _, isFuzzTest := t.(*testing.F); isFuzzTest {
@@ -186,7 +186,7 @@ func (e *Env) endIf(reason error) {
 	e.table.end(e.judge.End(reason))
 }
 
-// environmentf ends the test because nothing can be proven. The verdict is environment, unless a check has failed.
+// environmentf ends the test because nothing can be proven. The verdict is inconclusive, unless a check has failed.
 func (e *Env) environmentf(kind evidence.ReasonKind, format string, args ...any) {
 	e.t.Helper()
 	e.endIf(evidence.Environmentf(kind, format, args...))

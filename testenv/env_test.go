@@ -244,7 +244,7 @@ func badInput(t *testing.T, limit time.Duration, config map[string]string, env .
 	require.NoError(t, ctx.Err(), "it did not end within %v: %s", limit, out)
 	require.Error(t, err, string(out))
 	require.Contains(t, string(out), "=== ATTR  TestBadInput verdict environment\n")
-	require.Contains(t, string(out), "environment: ", "the message says whose fault it is not")
+	require.Contains(t, string(out), "inconclusive: ", "the message says whose fault it is not")
 	return string(out)
 }
 

@@ -33,7 +33,7 @@ type Fault struct {
 	Heal func(ctx context.Context) error
 	// Met succeeds once the fault has affected the client under test. Set it only if the effect does not show in the
 	// client's traffic, as with a new partition. With nil, the client counts as affected once it loses a connection,
-	// has to wait, or gets an error response. A case whose client is not affected ends with the verdict environment.
+	// has to wait, or gets an error response. A case whose client is not affected ends as inconclusive.
 	// Met is asked before the fault is healed, and again later if it fails. The functions of t.Cleanup that precede
 	// [Env.Inject] run after its last call.
 	Met Probe
@@ -91,8 +91,8 @@ type Fault struct {
 
 // Then returns a copy of the fault that calls start after Apply and before Bites. Use it to make the client call that a
 // fault of the network or of single requests should hit. start must not wait for anything that the fault blocks, so run
-// a blocking call with [Env.Go]. With a fault of the network or of single requests, the test ends as an environment
-// failure if start takes longer than the budget of the next [Env.Recovers], because start may have hidden a stall.
+// a blocking call with [Env.Go]. With a fault of the network or of single requests, the test ends as
+// inconclusive if start takes longer than the budget of the next [Env.Recovers], because start may have hidden a stall.
 func (f Fault) Then(start func(ctx context.Context) error) Fault {
 	apply := f.Apply
 	if apply == nil || start == nil {

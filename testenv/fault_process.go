@@ -90,7 +90,7 @@ func (c Change) String() string { return lease.Change(c).String() }
 // other brokers, unless its settings say otherwise.
 //
 // The change is rejected if the new version needs other nodes or ports, as Kafka with and without ZooKeeper does. If
-// the broker does not start, for example because it cannot read the data, the test ends as an environment failure and
+// the broker does not start, for example because it cannot read the data, the test ends as inconclusive and
 // quotes the errors in the broker's log. With [NoClient], a failed upgrade within a major version, without other settings,
 // fails the check broker/restarts instead.
 func (b *Broker) RestartWith(c Change) Fault {

@@ -16,12 +16,12 @@ import (
 // ScaleOut returns a one-shot fault: another instance of the service starts beside the running ones, and runs until the test
 // ends. It is a further call of the service's function, or a further process of its program, with its own ports and
 // directory; see [ProgramSpec]. The fault takes effect once the links have seen a new client, which may take 90 s, like the
-// first start. If the new process cannot start, the test ends as an environment failure that quotes its log. The fault
+// first start. If the new process cannot start, the test ends as inconclusive, and quotes its log. The fault
 // leaves the broker alone, so a [Case.Concurrent] case can inject it.
 //
 // The RequireHandled of a numbered topic then waits until the new instance has joined the group and has had its share of
 // the messages. The broker may keep it as a standby, so give the topic a partition for each instance. If it never joins,
-// the test ends as an environment failure.
+// the test ends as inconclusive.
 //
 // A new instance would hide that an earlier fault has broken the others, so a numbered topic first requires the recovery
 // from that fault, unless the case has checked it.
@@ -43,7 +43,7 @@ func (s *Service) ScaleOut() Fault {
 // topic requires all messages and commits even during the fault, so its RequireHandled waits for the takeover. After the
 // healing, RequireHandled also requires that the instance returns to its group.
 //
-// The instance has to send or receive a message before its fault, or the test ends as an environment failure. Instances
+// The instance has to send or receive a message before its fault, or the test ends as inconclusive. Instances
 // cannot be combined with [Kafka.MoveBrokers], [Kafka.Redirect] or [RocketMQ.MoveBroker].
 type Instance struct{ links *Broker }
 

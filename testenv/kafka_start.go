@@ -26,7 +26,7 @@ import (
 
 // StartKafka starts a Kafka cluster, or reuses one (Case.Shares). It returns once every broker lists all brokers and
 // responds at its advertised address, and the internal topics have leaders. If the cluster does not start, the test
-// ends as an environment failure and quotes the errors in the brokers' logs. The clusters of one test have different
+// ends as inconclusive and quotes the errors in the brokers' logs. The clusters of one test have different
 // cluster IDs.
 func (e *Env) StartKafka(spec KafkaSpec) *Kafka {
 	e.t.Helper()

@@ -31,7 +31,7 @@ type Link struct {
 // protocol works too, as does TLS, unless the server tells its clients to connect to another address.
 //
 // A service that reconnects without a pause during [Link.Cut] fails the check retries/back-off. If a check fails after the
-// server has been down, the case ends with the verdict environment, unless a [Fault] of the case's own has stopped the server.
+// server has been down, the case ends as inconclusive, unless a [Fault] of the case's own has stopped the server.
 func (e *Env) Link(name, address string) *Link {
 	e.t.Helper()
 	dependency, err := e.leases.LinkTo(cmp.Or(name, "the dependency"), address)
@@ -95,7 +95,7 @@ func (l *Link) Latency(d time.Duration) Fault {
 //
 // Each request is rejected for a new message, together with its retries in the next 1.5 s. [Fault.For] lengthens that time. The
 // fault ends early once a message is lost, or if the service handles none for 75 s. Unless a check then fails, the case ends
-// with the verdict environment, as it does if the link cannot read the requests.
+// as inconclusive, as it does if the link cannot read the requests.
 func (l *Link) Reject() Fault {
 	s := l.series(nil)
 	s.NeedsErrors = true

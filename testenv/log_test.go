@@ -61,7 +61,7 @@ func TestLogOfAFailure(t *testing.T) {
 
 	assert.Regexp(t, `(?s)orders/outage: it recovers.*holds +it works.*check failed: .*verdict`, output("a wait fails", "-test.v"))
 	assert.Regexp(t, `(?s)^--- FAIL: [^\n]*\n[^\n]*the total is wrong\n[^\n]*assertion failed.*timeline`, output("an assertion fails"))
-	assert.Regexp(t, `(?s)^--- FAIL: [^\n]*\n[^\n]*environment: .*orders/outage: it recovers.*verdict`,
+	assert.Regexp(t, `(?s)^--- FAIL: [^\n]*\n[^\n]*inconclusive: .*orders/outage: it recovers.*verdict`,
 		output("the time runs out", "-test.timeout=3s"))
 }
 

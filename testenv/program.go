@@ -33,7 +33,7 @@ type ProgramSpec struct {
 	Tags []string
 	// Command is any other program with its first arguments, such as {"python3", "billing.py"}. A name without a slash is
 	// looked up in PATH, and a relative path begins at Dir. It has to be the service itself, or pass SIGTERM on to the service
-	// and wait for it. A wrapper that does not, such as go run, ends the case with the verdict environment.
+	// and wait for it. A wrapper that does not, such as go run, ends the case as inconclusive.
 	Command []string
 	// Args are the program's arguments. They follow those of Command.
 	Args []string
@@ -46,7 +46,7 @@ type ProgramSpec struct {
 	// Values has further placeholders by their names, such as "brokers" for {brokers}. They are hidden like the values of Env.
 	Values map[string]string
 	// Dir is the working directory, or "{scratch}". Empty means the root of the module for a Package, and the test's
-	// directory for a Command. The case then ends with the verdict environment if that directory, or that of a script, has a
+	// directory for a Command. The case then ends as inconclusive if that directory, or that of a script, has a
 	// file .env or .env.local, whose settings could lead the test's messages to a real system.
 	Dir string
 }
@@ -69,7 +69,7 @@ type ProgramSpec struct {
 // returns that log by the program's file name, such as "billing". The values of variables and arguments are hidden in all
 // output of the case, unless they are plainly no secrets.
 //
-// If the program cannot be built or started, the case ends with the verdict environment. For several instances, call
+// If the program cannot be built or started, the case ends as inconclusive. For several instances, call
 // RunProgram for each.
 func (e *Env) RunProgram(spec ProgramSpec) *Service {
 	e.t.Helper()
@@ -152,7 +152,7 @@ func (e *Env) noteCalm() {
 // fault, so its RequireHandled waits for the takeover. On Kafka, that takes a session timeout. Afterward, the program may
 // still handle the messages that it held.
 //
-// A function cannot be frozen, so for a service of [Env.RunService], the injection ends the case with the verdict environment.
+// A function cannot be frozen, so for a service of [Env.RunService], the injection ends the case as inconclusive.
 func (s *Service) Pause() Fault {
 	f := Fault{Name: "the service is paused", ofClient: true, freezes: true}
 	if s.program == nil {

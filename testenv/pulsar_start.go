@@ -24,7 +24,7 @@ import (
 
 // StartPulsar starts a Pulsar, or reuses that of another test (Case.Shares, Case.Concurrent), and returns once it is
 // ready: standalone has passed its health check, all nodes of a cluster have registered, and each broker responds to a
-// handshake. If the spec cannot work or the broker does not start, the test ends as an environment failure.
+// handshake. If the spec cannot work or the broker does not start, the test ends as inconclusive.
 func (e *Env) StartPulsar(spec PulsarSpec) *Pulsar {
 	e.t.Helper()
 	p, err := e.holder.StartPulsar(spec)

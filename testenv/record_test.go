@@ -223,7 +223,7 @@ func TestTestIsGivenUpBeforeItsTimeoutAndLeavesABundle(t *testing.T) {
 	require.NotContains(t, printed, "panic: test timed out")
 	require.Contains(t, printed, "=== ATTR  TestBundleScenario verdict environment\n")
 	summary := file(t, dir, "summary.txt")
-	require.Contains(t, summary, "verdict   environment\n")
+	require.Contains(t, summary, "verdict   inconclusive\n")
 	require.Regexp(t, `go test's -timeout expires in \d+`, summary)
 	require.Contains(t, summary, "last: message send timeout")
 	require.Contains(t, file(t, dir, "timeline.txt"), "heal the quota is exceeded: done")

@@ -22,7 +22,7 @@ import (
 
 // StartRocketMQ starts a RocketMQ cluster, or reuses that of another test (Case.Shares, Case.Concurrent). It returns
 // once a topic's route was found and a message was sent and received through the client address. If the cluster does
-// not start, the test ends as an environment failure and quotes the errors in the logs.
+// not start, the test ends as inconclusive and quotes the errors in the logs.
 func (e *Env) StartRocketMQ(spec RocketMQSpec) *RocketMQ {
 	e.t.Helper()
 	r, err := e.holder.StartRocketMQ(spec)

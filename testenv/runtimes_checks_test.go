@@ -388,7 +388,7 @@ func TestFullDiskIsNobodysFault(t *testing.T) {
 	require.Contains(t, string(out), "verdict environment\n")
 	require.Contains(t, string(out), "reason_kind disk-full\n")
 	require.Contains(t, strings.Join(strings.Fields(string(out)), " "),
-		"environment: the disk of the directory for temporary files is full: "+dir)
+		"inconclusive: the disk of the directory for temporary files is full: "+dir)
 	require.NotContains(t, string(out), "at fault")
 }
 

@@ -49,7 +49,7 @@ func (e *Env) RunService(run func(ctx context.Context) error) *Service {
 // If the service consumes a numbered topic, it is stopped at work: it gets a burst of messages, and the last request that stores
 // one of them is held until half a second after the request to stop. That request goes to a [Link], a [Dependency], or the topic
 // or the standard output that has the results. If none of these holds the consumer up, it is the call of the topic's Handled. The
-// case ends with the verdict environment if there is no such output. Once a function has returned, its goroutines can no longer
+// case ends as inconclusive if there is no such output. Once a function has returned, its goroutines can no longer
 // save a message that it has committed, because a real process would have ended.
 //
 // An instance that has not ended within [Fault.BitesWithin], by default 30 s, fails the check service/closes.
@@ -71,8 +71,8 @@ func (s *Service) Redeploy() Fault {
 //
 // A function cannot be killed. A message that it has committed and not handled at that moment counts as lost, as does one that
 // it has reported as sent and that is not stored. The function then stops gracefully, so it does not get a message again that
-// a process would. If it keeps its position outside the group, or only queues what it sends, the case ends with the verdict
-// environment.
+// a process would. If it keeps its position outside the group, or only queues what it sends, the case ends as
+// inconclusive.
 func (s *Service) Kill() Fault {
 	return restartFault("the service is killed", s.runner.Kill()).For(killDowntime)
 }

@@ -96,10 +96,10 @@ func (c NamedCheck) Check(claim string, probe Probe) bool {
 // Recovers waits until the probe succeeds. Its clock starts at the latest heal, or at the injection of a fault that
 // needs no healing, and the time it took is reported against the budget. If the wait fails, the probe of [Env.Witness]
 // decides whether client or broker is to blame. If no fault was healed, there is nothing to recover from, and the test
-// ends as an environment failure.
+// ends as inconclusive.
 //
 // The client's traffic must also show within the budget that it works with the broker, or the test
-// ends as an environment failure. So use [Env.Within] to wait only for Close or an error. The case also fails at its
+// ends as inconclusive. So use [Env.Within] to wait only for Close or an error. The case also fails at its
 // end if requests that worked before the fault have only failed since.
 func (e *Env) Recovers(claim string, budget time.Duration, probe Probe) {
 	e.t.Helper()

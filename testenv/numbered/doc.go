@@ -37,7 +37,7 @@
 // declares that in the [Spec]. The checks have the same IDs as in the conformance suites.
 //
 // A topic takes at most 2,000,000 messages. It keeps their numbers and not their values, which takes a few hundred bytes
-// per message. A producer that exceeds the limit ends the case with the verdict environment: immediately if it runs on
+// per message. A producer that exceeds the limit ends the case as inconclusive: immediately if it runs on
 // the test's goroutine, and otherwise at the next fault or check. An asynchronous producer without a pause can reach the
 // limit in about a minute, so let it wait for a [time.Ticker].
 package numbered

@@ -29,7 +29,7 @@ import (
 // message required that compaction has replaced before the consumer fetched it.
 //
 // The new messages come from the reference client, so they have only the headers of [Spec.Headers]. If the consumer passes
-// over them, and handles all that the case has sent itself, the case ends with the verdict environment.
+// over them, and handles all that the case has sent itself, the case ends as inconclusive.
 //
 // RocketMQ hides the messages of an instance that has ended for up to 150 s. The wait for those does not end with the budget.
 //

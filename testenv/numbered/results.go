@@ -58,7 +58,7 @@ type source struct {
 // handled.
 //
 // A read may fail for a time, for example until the service has created its table. If a check needs the results, and no read
-// succeeds within 30 seconds, the case ends with the verdict environment. Until the first result, that limit is 90 seconds, as
+// succeeds within 30 seconds, the case ends as inconclusive. Until the first result, that limit is 90 seconds, as
 // for the consumer's start.
 func (t *Topic) ReadResults(from Results) {
 	t.report.T.Helper()

@@ -30,7 +30,7 @@ func TestValuesHaveToBeReadAsTheyAreStored(t *testing.T) {
 	out, err := self.CombinedOutput()
 	var failed *exec.ExitError
 	require.ErrorAs(t, err, &failed, "it was accepted:\n%s", out)
-	require.Contains(t, string(out), "verdict  environment")
+	require.Contains(t, string(out), "verdict  inconclusive")
 	require.Contains(t, strings.Join(strings.Fields(string(out)), " "),
 		`Client.Decode undoes what Client.Encode does: Decode("{\"id\":\"17\"}") returns`)
 }

@@ -32,7 +32,7 @@ func gapNamed(name string) (_ gap, isGap bool) {
 	return gaps[i], true
 }
 
-// leaveUntested records a gap. Unless the service accepts it, a claim that would pass ends with the verdict environment. why
+// leaveUntested records a gap. Unless the service accepts it, a claim that would pass ends as inconclusive. why
 // has the cause and the remedy.
 func (r *run) leaveUntested(g gap, why string) {
 	r.t.Helper()

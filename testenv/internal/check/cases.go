@@ -10,7 +10,7 @@ import (
 var (
 	ClientStarts = define(Check{
 		ID: "client/starts", Text: "the client works" + BeforeFault,
-		Doc: "A call of a busy client succeeds before the first fault. A failure has the verdict *environment*.",
+		Doc: "A call of a busy client succeeds before the first fault. A failure makes the case inconclusive.",
 	})
 	ClientRecovers = define(Check{
 		ID: "client/recovers", Text: "the same client works steadily again",
@@ -59,10 +59,10 @@ var (
 	})
 	FaultMet = define(Check{
 		ID: evidence.FaultMetCheck, Text: "the client meets the fault",
-		Doc: "Each fault of a case affects the client. A failure has the verdict *environment*.",
+		Doc: "Each fault of a case affects the client. A failure makes the case inconclusive.",
 	})
 	FaultRecoverySeen = define(Check{
 		ID: evidence.RecoverySeenCheck, Text: "the client uses the broker after the fault",
-		Doc: "The links see the client use the broker during a recovery. A failure has the verdict *environment*.",
+		Doc: "The links see the client use the broker during a recovery. A failure makes the case inconclusive.",
 	})
 )

@@ -34,7 +34,7 @@ var (
 	ProducerStarts = define(Check{
 		ID: "producer/starts", Text: "every caller's records are acknowledged" + BeforeFault, Limit: ProducerLimit,
 		Doc: "`Produce` returns a producer, and every caller gets an acknowledgement. Before the first fault, " +
-			"a failure has the verdict *environment*.",
+			"a failure makes the case inconclusive.",
 	})
 	ProducerResumes = define(Check{
 		ID: "producer/resumes", Text: "every caller's records are acknowledged", Limit: ProducerLimit,
@@ -108,7 +108,7 @@ var (
 	ConsumerStarts = define(Check{
 		ID: "consumer/starts", Text: "every partition is consumed" + BeforeFault, Limit: ConsumerLimit,
 		Doc: "The consumer joins the group that it was given, and handles a record of every partition. " +
-			"Before the first fault, a failure has the verdict *environment*.",
+			"Before the first fault, a failure makes the case inconclusive.",
 	})
 	ConsumerResumes = define(Check{
 		ID: "consumer/resumes", Text: "every partition is consumed", Limit: ConsumerLimit,
@@ -242,7 +242,7 @@ var (
 		Doc: "During a fault, each client or worker makes at most 100 lookups or failing requests a second, plus 5 for each record. " +
 			"A case allows three times as many failed connections, and 100 workers that call a `Dependency`. " +
 			"In `storage-fails`, a producer reconnects at most 25 times a second. " +
-			"If only the delays of a busy machine keep a client below its limit, the verdict is *environment*.",
+			"If only the delays of a busy machine keep a client below its limit, the case is inconclusive.",
 	})
 	RetriesSlowDown = define(Check{
 		ID: "retries/slow-down", Text: "the producer backs off while its writes fail", Symptom: evidence.Violation,

@@ -11,7 +11,7 @@ var (
 	ServiceStarts = define(Check{
 		ID: "service/starts", Text: "the service handles messages before the fault", Limit: 90 * time.Second,
 		Doc: "The service connects, uses the given topics and group, and a message of each key reaches the output. " +
-			"A failure has the verdict *environment*.",
+			"A failure makes the case inconclusive.",
 	})
 	ServiceResumes = define(Check{
 		ID: "service/resumes", Text: "new messages reach the output", Limit: 90 * time.Second, Symptom: evidence.Stall,

@@ -55,7 +55,7 @@ type Env interface {
 	// RecordFaults counts the faults that a workload has injected and healed itself as one fault of the test. If
 	// noEffect is not nil, they have not taken effect, and the test ends.
 	RecordFaults(name string, noEffect error)
-	// Reject ends the test with the verdict environment, because the case has made a mistake.
+	// Reject ends the test as inconclusive, because the case has made a mistake.
 	Reject(format string, args ...any)
 	// EndIf ends the test if reason is not nil.
 	EndIf(reason error)

@@ -107,7 +107,7 @@ func (r Result) What() string {
 		return Passed
 	}
 	if r.Verdict != NotRecovered {
-		return string(r.Verdict)
+		return r.Verdict.String()
 	}
 	var words []string
 	first, _ := r.Decisive()

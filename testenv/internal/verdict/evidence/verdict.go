@@ -13,6 +13,17 @@ const (
 	NotRun       Verdict = "not run"
 )
 
+// Inconclusive is what people read in place of [Environment], which reports and histories store.
+const Inconclusive = "inconclusive"
+
+// String returns the word that people read.
+func (v Verdict) String() string {
+	if v == Environment {
+		return Inconclusive
+	}
+	return string(v)
+}
+
 // Blame names who is at fault for a case that did not recover.
 type Blame string
 

@@ -26,7 +26,7 @@ import (
 var ErrStop = errors.New("a check has failed")
 
 // End records that the test ends now, and returns its last message. The test is skipped unless it fails.
-// Any reason other than [ErrStop] means that nothing can be proven: the verdict is environment, unless a check has failed.
+// Any reason other than [ErrStop] means that nothing can be proven: the verdict is inconclusive, unless a check has failed.
 func (j *Judge) End(why error) (message string, fails bool) {
 	j.t.Helper()
 	if why != ErrStop { //nolint:errorlint // An error that wraps it has another reason.
@@ -41,7 +41,7 @@ func (j *Judge) End(why error) (message string, fails bool) {
 		if !failureDecides {
 			j.recordEnding(verdict.Environment(kind, reason))
 			j.failures.stopped = true
-			j.record.Timeline().Add("verdict", "environment: %s", reason)
+			j.record.Timeline().Add("verdict", "%v: %s", evidence.Environment, reason)
 			j.preserve()
 			j.diagnoseEnding(kind)
 			return j.explanation(), true

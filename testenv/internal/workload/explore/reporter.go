@@ -30,7 +30,7 @@ func newReporter(t testing.TB, env *testenv.Env) reporter {
 	return reporter{report.Reporter{T: t, Env: env}, map[*outcome]*history.History{}}
 }
 
-// requireHarness ends the test with the verdict environment if the harness has failed.
+// requireHarness ends the test as inconclusive if the harness has failed.
 func (r reporter) requireHarness(s *session) {
 	if err := s.err(); err != nil {
 		r.failHarness("the reference client serves the episodes", err)

@@ -198,7 +198,7 @@ func (e *explorer) newSession(t testing.TB, env *testenv.Env) *session {
 }
 
 // warmUp plays an episode without faults of each kind, and returns the outcomes of the kinds that the client has.
-// If the client does not even start, the test ends with the verdict environment.
+// If the client does not even start, the test ends as inconclusive.
 func (e *explorer) warmUp(r reporter, s *session, kinds []schedule.Kind) []*outcome {
 	var plans []schedule.Schedule
 	for _, kind := range kinds {

@@ -85,7 +85,7 @@ func (r Reporter) Within(c check.Check, limit time.Duration, ruling *Ruling, pro
 }
 
 // RecordFaults records, under one name, the faults that a workload has injected and healed itself. Later checks count
-// as after a fault. If the faults had no effect, noEffect says why, and the test ends with the verdict environment.
+// as after a fault. If the faults had no effect, noEffect says why, and the test ends as inconclusive.
 func (r Reporter) RecordFaults(name string, noEffect error) {
 	r.T.Helper()
 	hooks.Of(r.Env).RecordFaults(name, noEffect)

@@ -35,18 +35,19 @@ const (
 	Changed Kind = "changed"
 )
 
-// Human-readable reports show failingOnBoth and flaky instead of Unchanged, failingWithoutBase instead of
+// Human-readable reports show failingOnBoth and flaky instead of Unchanged, failingWithoutBase or inconclusive instead of
 // Environment, and checkSkipped for a case that lacks a check and has no worse result. See [Change.Label].
 const (
 	failingOnBoth      Kind = "failing on both sides"
 	flaky              Kind = "flaky"
 	failingWithoutBase Kind = "failing without a base"
+	inconclusive       Kind = evidence.Inconclusive
 	checkSkipped       Kind = "check skipped"
 )
 
 // labels lists the kinds in the order of reports, the most urgent first.
 var labels = []Kind{
-	Regressed, Unconfirmed, SeenOnce, failingWithoutBase, Environment, checkSkipped, Changed, flaky, Slower, Fixed,
+	Regressed, Unconfirmed, SeenOnce, failingWithoutBase, inconclusive, checkSkipped, Changed, flaky, Slower, Fixed,
 	failingOnBoth, KnownFailure, Unchanged, Holds, NotTested, NotRun,
 }
 

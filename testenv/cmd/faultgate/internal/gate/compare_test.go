@@ -79,9 +79,9 @@ func TestOneFailureBeforeTheFaultSaysHowToBeSure(t *testing.T) {
 	base.Cells = []results.Cell{{Case: "p/a", Verdict: evidence.Recovered, Result: "pass"}}
 	head.Cells = []results.Cell{{Case: "p/a", Verdict: evidence.Environment, ReasonKind: evidence.BeforeFault, Result: "fail"}}
 	require.Contains(t, Compare("base", "head", base, head).Closing(),
-		"1 environment; one version failed before any fault, and the other recovered: ")
+		"1 inconclusive; one version failed before any fault, and the other recovered: ")
 	head.Cells[0].ReasonKind = evidence.NoVerdict
-	require.Equal(t, "1 environment", Compare("base", "head", base, head).Closing())
+	require.Equal(t, "1 inconclusive", Compare("base", "head", base, head).Closing())
 }
 
 func TestSlowerInOneRunMayBeChance(t *testing.T) {

@@ -71,6 +71,8 @@ func (ch Change) Label() Kind {
 		return flaky
 	case ch.Kind == Environment && ch.Base.IsNotRun() && ch.Head.Fails():
 		return failingWithoutBase
+	case ch.Kind == Environment:
+		return inconclusive
 	}
 	return ch.Kind
 }

@@ -113,7 +113,7 @@ func Start(ctx context.Context, s Spec, progress func(line string)) (*Broker, er
 	if errors.As(err, new(*evidence.EnvironmentError)) {
 		_, reason := b.leases.Diagnose(err)
 		err = errors.New(reason)
-		b.timeline.Add("verdict", "environment: %v", err)
+		b.timeline.Add("verdict", "%v: %v", evidence.Environment, err)
 	}
 	b.Close()
 	return nil, err

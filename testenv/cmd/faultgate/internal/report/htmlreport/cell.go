@@ -34,7 +34,7 @@ type Mood struct {
 
 var moods = []Mood{
 	{bad, "✗", "failed", results.Failed},
-	{untold, "!", "environment", results.Environment},
+	{untold, "!", evidence.Inconclusive, results.Environment},
 	{listed, "≈", "fails as listed", results.FailsAsListed},
 	{none, "–", "not run", results.NotRun},
 	{good, "✓", "recovered", results.Recovered},

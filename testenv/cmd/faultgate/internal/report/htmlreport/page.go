@@ -103,7 +103,7 @@ var conclusions = map[int]struct {
 }{
 	results.ExitOK:          {"No unexpected failures", good},
 	results.ExitFailed:      {"A test that is not a case failed", bad},
-	results.ExitEnvironment: {"No verdict: the test environment failed", untold},
+	results.ExitEnvironment: {"Inconclusive: a test has no verdict", untold},
 	results.ExitNothingRan:  {"No case ran", none},
 }
 

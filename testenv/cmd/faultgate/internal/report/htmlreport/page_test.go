@@ -37,7 +37,7 @@ func TestWhatTheRunSaidIsShownAsText(t *testing.T) {
 func TestPageTellsVerdictsTimelineEvidenceAndLogs(t *testing.T) {
 	text, _ := rendered(t, Page{Report: fixture(t), Made: time.Date(2026, 1, 2, 3, 4, 0, 0, time.UTC)})
 	for _, want := range []string{
-		"2 January 2026, 03:04 UTC", "1 of 10 results failed", "✗ 1 failed", "≈ 1 fails as listed", "! 1 environment", "✓ 6 recovered",
+		"2 January 2026, 03:04 UTC", "1 of 10 results failed", "✗ 1 failed", "≈ 1 fails as listed", "! 1 inconclusive", "✓ 6 recovered",
 		"not recovered (client)", "recovered in 2.14 s of 30 s, 7% of the budget", "not recovered within 30 s",
 		"the same producer sends again", // the claim
 		"observation sends fail took 5.00 s of 5.00 s", "onerror=alert(2)> failed", "witness a fresh producer sends took 300 ms of 15 s",

@@ -47,8 +47,8 @@ func TestWhatRegressedIsAFailureAndWhatWasNotToldAnError(t *testing.T) {
 	require.Equal(t, "regressed: as head is", cases[at["a-regressed"]].Failure.Message)
 	require.Contains(t, cases[at["a-regressed"]].SystemOut, "change: regressed\nbase verdict: recovered\nhead verdict: not recovered\n")
 	require.Equal(t, "3.000", cases[at["a-regressed"]].Time)
-	require.Equal(t, "environment: as head is", cases[at["b-untold"]].Error.Message)
-	require.Equal(t, "environment: it ran on one side only", cases[at["c-one-side"]].Error.Message)
+	require.Equal(t, "inconclusive: as head is", cases[at["b-untold"]].Error.Message)
+	require.Equal(t, "inconclusive: it ran on one side only", cases[at["c-one-side"]].Error.Message)
 	require.Equal(t, "failing on both sides: the remaining checks did not run: as head is", cases[at["e-dead-before"]].Skipped.Message)
 	require.Equal(t, "undefined: x", d.Suites[1].Cases[0].Error.Text)
 }

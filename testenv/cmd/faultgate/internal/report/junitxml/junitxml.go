@@ -147,7 +147,7 @@ func beside(failures, environment []results.Failure) junit.Testsuite {
 		s.AddTestcase(named(f.Package, f.Test, junit.Testcase{Failure: &junit.Result{Message: "the test failed", Data: legal(f.Output)}}))
 	}
 	for _, f := range environment {
-		s.AddTestcase(named(f.Package, f.Test, junit.Testcase{Error: &junit.Result{Message: "environment", Data: legal(f.Output)}}))
+		s.AddTestcase(named(f.Package, f.Test, junit.Testcase{Error: &junit.Result{Message: "inconclusive", Data: legal(f.Output)}}))
 	}
 	return s
 }
@@ -232,7 +232,7 @@ func WriteControls(w io.Writer, all results.Controls) error {
 	s := junit.Testsuite{Name: "controls"}
 	for _, c := range all {
 		t := junit.Testcase{Name: fmt.Sprintf("%s is listed as %s", c.Where(), c.Listed()), Classname: c.Case, Time: seconds(0)}
-		result := &junit.Result{Message: c.Outcome + ": " + c.Reason, Type: c.Outcome, Data: legal(c.Reason)}
+		result := &junit.Result{Message: c.Label() + ": " + c.Reason, Type: c.Outcome, Data: legal(c.Reason)}
 		switch c.Outcome {
 		case results.NotApplicable:
 			t.Skipped = result

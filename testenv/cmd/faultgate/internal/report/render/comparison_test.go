@@ -34,7 +34,7 @@ func TestInterruptedBaseIsNotExplainedByTheFailureOfTheHead(t *testing.T) {
 	b.Cells = []results.Cell{{Case: "orders/one", Verdict: evidence.Environment, Reason: "the test did not end"}}
 	h.Cells = []results.Cell{{Case: "orders/one", Verdict: evidence.NotRecovered, Result: skipped, Reason: "it stays silent"}}
 	for _, text := range []string{ComparisonText(gate.Decide(gate.Results{Base: b, Head: h}, gate.Policy{Base: "old", Head: "new", Quick: true})), ComparisonMarkdown(gate.Decide(gate.Results{Base: b, Head: h}, gate.Policy{Base: "old", Head: "new", Quick: true}))} {
-		require.Contains(t, text, "orders/one: environment: the test did not end\n")
+		require.Contains(t, text, "orders/one: inconclusive: the test did not end\n")
 		require.NotContains(t, text, "silent")
 		require.NotContains(t, text, "no verdict:", "the interrupt is of no single test")
 		require.Contains(t, text, "the comparison was interrupted, so the results are incomplete")

@@ -28,7 +28,7 @@ func controlsTable(all results.Controls, shown func(string) string) Table {
 		if c.Stall {
 			listed = ""
 		}
-		rows[i] = each(shown, c.Outcome, c.Case, c.Where(), listed)
+		rows[i] = each(shown, c.Label(), c.Case, c.Where(), listed)
 	}
 	return Table{Head: []string{"outcome", "case", "at", "listed as"}, Rows: rows}
 }
@@ -39,9 +39,9 @@ func controlReasons(all results.Controls, written func(format string, args ...an
 		switch {
 		case c.Passed():
 		case c.Stall:
-			b.WriteString(written("%s: %s: %s", c.Case, c.Outcome, c.Reason))
+			b.WriteString(written("%s: %s: %s", c.Case, c.Label(), c.Reason))
 		default:
-			b.WriteString(written("%s at %s: %s: %s", c.Case, c.Where(), c.Outcome, c.Reason))
+			b.WriteString(written("%s at %s: %s: %s", c.Case, c.Where(), c.Label(), c.Reason))
 		}
 	}
 	return b.String()

@@ -11,7 +11,7 @@ import (
 )
 
 func experimentText(r *results.Report) string {
-	text := failuresText(distinctFailures(r)) + list("failed", r.Failures) + list("environment", r.Environment)
+	text := failuresText(distinctFailures(r)) + list("failed", r.Failures) + list(evidence.Inconclusive, r.Environment)
 	text += experimentTable(r.Experiment, escape.Terminal).Text() + "\n"
 	for _, command := range r.Experiment.Bisect {
 		text += line("%s\n%s", bisectHeading, command)

@@ -26,7 +26,7 @@ func ReportText(r *results.Report) string {
 	b.WriteString(failuresText(Failures(r)))
 	b.WriteString(sectionsText(OmissionSections(r)))
 	b.WriteString(list("failed", r.Failures))
-	b.WriteString(list("environment", r.Environment))
+	b.WriteString(list(evidence.Inconclusive, r.Environment))
 	for _, text := range Overview(r) {
 		b.WriteString(line("%s", text))
 	}

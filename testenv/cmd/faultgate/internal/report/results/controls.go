@@ -30,6 +30,9 @@ type Control struct {
 	Seen *Cell `json:"-"`
 }
 
+// Label returns the outcome as people read it.
+func (c Control) Label() string { return evidence.Verdict(c.Outcome).String() }
+
 // The outcomes of a control, besides [Environment].
 const (
 	AsListed    = "as listed"

@@ -70,6 +70,6 @@ func TestProgressNamesWhatAWrapperIsBuiltWith(t *testing.T) {
 	}
 	assert.Equal(t, []string{
 		"pass    0.0s bus/restart, bus v1.0.0, sarama v1.61.1, kafka: recovered",
-		"pass    0.0s bus/restart, sarama v1.0.0, kafka: environment", // It is not the requested version.
+		"pass    0.0s bus/restart, sarama v1.0.0, kafka: inconclusive", // It is not the requested version.
 	}, lines)
 }
