@@ -98,7 +98,11 @@ func parseReleases(db findings.Database, args []string) (all []release, err erro
 
 // retest runs and records the open findings that have not been seen with a release yet.
 func retest(ctx context.Context, r release, ids *regexp.Regexp) error {
-	s := suite.Suite{Packages: []string{"./..."}, Stderr: os.Stderr}.WithLocation(repo.Location{Dir: "."})
+	dir, err := os.Getwd() // The module of the other clients is in another directory, so it needs an absolute path.
+	if err != nil {
+		return err
+	}
+	s := suite.Suite{Packages: []string{"./..."}, Stderr: os.Stderr}.WithLocation(repo.Location{Dir: dir})
 	listing, err := s.List(ctx, suite.Search{Record: catalogue.Embedded()})
 	if err != nil {
 		return err
