@@ -2,8 +2,12 @@ package rocketmqproxy
 
 import "testing"
 
-// secondTier lists the tests that plain go test skips, because they have no known bug and need a second cluster.
+// secondTier lists the tests that plain go test skips.
 var secondTier = []func(*testing.T){
+	// This one waits for a minute.
+	TestProducerReplacesSilentConnection,
+
+	// These have no known bug, and need a second cluster.
 	TestCheckResolvesTransactionsWhoseEndWasLost,
 	TestCheckResolvesTransactionsAfterBrokerWasKilled,
 	TestDelayedMessagesSurviveKilledBroker,

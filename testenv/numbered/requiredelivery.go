@@ -37,9 +37,9 @@ type SendFunc = func(ctx context.Context, value []byte) error
 //   - The response to a message is lost, after the broker has stored that message.
 //   - The network is slow, and 1,500 concurrent sends fill the producer's buffer. Lower the buffer's limit if it takes more.
 //   - The broker is restarted, unless the case is [testenv.Case.Concurrent] or the broker is attached.
-//   - The open connections go silent.
 //   - In a cluster that may be restarted, the node that has the topic is killed, and stays down until the producer has failed over.
 //     Kafka needs three brokers for that, and Pulsar and RocketMQ two.
+//   - The open connections go silent.
 //
 // A send may fail during a fault. After each one, the producer has to work steadily again within 75 s, or 150 s of silence, and
 // the topic has to pass [Topic.RequireStored]. A Kafka producer that is not idempotent may store a retry twice, unless the
@@ -77,11 +77,11 @@ func (t *Topic) RequireDelivery(open func() (send SendFunc, producer io.Closer, 
 	if ownsBroker {
 		d.survive("a restart of the broker", once, d.cluster.Restart())
 	}
-	if keepsConnections {
-		d.outlast("silent connections", waits.Silence, d.cluster.SilenceConnections())
-	}
 	if ownsBroker && !d.owners.Judge.HasFailures() {
 		d.failOver()
+	}
+	if keepsConnections {
+		d.outlast("silent connections", waits.Silence, d.cluster.SilenceConnections())
 	}
 	d.conclude()
 }

@@ -2,8 +2,10 @@ package numbered_test
 
 import (
 	"context"
+	"errors"
 	"io"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -12,6 +14,8 @@ import (
 	rmq "github.com/apache/rocketmq-clients/golang/v5"
 	"github.com/stretchr/testify/assert"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	"github.com/brokerfault/brokerfault/internal/rocketmqkit"
 	"github.com/brokerfault/brokerfault/internal/testdouble"
@@ -25,7 +29,7 @@ func survivesEveryFault(t *testing.T, client any, steps func(*testenv.Env)) {
 	t.Parallel()
 	reported := testdouble.Subtest(t, "case", func(d *testdouble.T) { steps(testenv.Incident(d, "", client)) })
 	log := strings.Join(reported.Messages(), "\n")
-	assert.Contains(t, log, "a lost response; latency with a burst of sends; a restart of the broker; silent connections; a failover")
+	assert.Contains(t, log, "a lost response; latency with a burst of sends; a restart of the broker; a failover; silent connections")
 }
 
 func TestRequireDeliveryOnKafka(t *testing.T) {
@@ -74,14 +78,55 @@ func TestRequireDeliveryOnRocketMQ(t *testing.T) {
 		broker := env.StartRocketMQ(testenv.RocketMQSpec{Brokers: 2})
 		orders := numbered.NewTopic(env, broker, numbered.Spec{})
 		orders.RequireDelivery(func() (numbered.SendFunc, io.Closer, error) {
-			topic := rocketmqkit.ExistingTopic(env, broker, orders.Name)
-			producer, err := topic.Connect()
-			if err != nil {
-				return nil, nil, err
-			}
-			return func(ctx context.Context, value []byte) error {
-				return topic.Send(ctx, producer, string(value))
-			}, testenv.Closer(producer.GracefulStop), nil
+			p := &replacedProducer{env: env, topic: rocketmqkit.ExistingTopic(env, broker, orders.Name)}
+			return p.send, p, p.replace(nil)
 		})
 	})
+}
+
+// replacedProducer works around rocketmqproxy/silent-connection: it opens a new producer after a timeout.
+type replacedProducer struct {
+	env   *testenv.Env
+	topic *rocketmqkit.Topic
+
+	mu      sync.Mutex
+	current rmq.Producer
+}
+
+func (p *replacedProducer) send(ctx context.Context, value []byte) error {
+	p.mu.Lock()
+	producer := p.current
+	p.mu.Unlock()
+	err := p.topic.Send(ctx, producer, string(value))
+	if status.Code(err) == codes.DeadlineExceeded {
+		return errors.Join(err, p.replace(producer))
+	}
+	return err
+}
+
+// replace opens a producer in place of old, unless another caller has done that.
+func (p *replacedProducer) replace(old rmq.Producer) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.current != old {
+		return nil
+	}
+	fresh, err := p.topic.Connect()
+	if err != nil {
+		return err
+	}
+	p.current = fresh
+	if old != nil {
+		p.env.Go(func(context.Context) { _ = old.GracefulStop() }) // Its last request times out too.
+	}
+	return nil
+}
+
+func (p *replacedProducer) Close() error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.current == nil {
+		return nil
+	}
+	return p.current.GracefulStop()
 }

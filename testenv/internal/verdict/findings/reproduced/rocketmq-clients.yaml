@@ -22,6 +22,23 @@
       workaround: >-
         Give the client one address, that of a load balancer in front of the proxies.
 
+    - title: A producer never replaces a connection that has gone silent
+      cases: [rocketmqproxy/silent-connection]
+      impact: stall
+      conditions: {faults: [silence], symptom: stall, checks: [client/recovers]}
+      description: >-
+        A firewall or a load balancer drops the connection to the proxy without a reset. Every send and heartbeat then times out,
+        and the client keeps that connection until the operating system ends it. It sent nothing for the 150 s that `RequireDelivery`
+        allows.
+      cause:
+        function: (*defaultClientManager).handleGrpcError
+        file: golang/client_manager.go
+        release: v5.1.4
+        text: >-
+          It drops a connection only after `Unavailable`, and not after `DeadlineExceeded`. The client sends no keep-alive pings.
+      workaround: >-
+        Replace the producer after a send has failed with `DeadlineExceeded`.
+
     - title: GracefulStop waits 5 s for each pending request while the proxy is unreachable
       cases: [rocketmqproxy/stop-during-outage]
       impact: delay
