@@ -59,10 +59,11 @@ var nonPersistent = testenv.Case{
 	Claim:   "a consumer that acknowledges gets every message of a non-persistent topic",
 	NoFault: true, Concurrent: true,
 	KnownBad: []testenv.Combination{{
-		Client: "v0.21.0", Versions: ">=v0.10.0", Fails: getsEveryMessage, Symptom: testenv.Loss, Open: nonPersistentIssue,
+		Client: "v0.21.0", Versions: ">=v0.10.0 <v0.22.0", Fails: getsEveryMessage, Symptom: testenv.Loss,
 		Evidence: "the client drops each message that arrives while an acknowledgement is pending",
 		Helps:    "set AckGroupingOptions.MaxSize to 1",
 	}},
+	KnownGood: []testenv.Combination{{Client: "v0.22.0"}},
 }
 
 const (

@@ -60,9 +60,10 @@ var partitionNotReady = testenv.Case{
 	Claim:      "a consumer whose first subscription to an added partition is rejected keeps reading the existing ones",
 	Concurrent: true,
 	KnownBad: []testenv.Combination{{
-		Client: "v0.21.0", Versions: ">=v0.9.0", Check: "consumer/resumes", Symptom: testenv.Stall, Open: partitionNotReadyIssue,
+		Client: "v0.21.0", Versions: ">=v0.9.0 <v0.22.0", Check: "consumer/resumes", Symptom: testenv.Stall,
 		Evidence: "after the rejection the client closes the consumers of the existing partitions; a fresh consumer reads them",
 	}},
+	KnownGood: []testenv.Combination{{Client: "v0.22.0"}},
 }
 
 const partitionNotReadyIssue = "https://github.com/apache/pulsar-client-go/issues/1426"

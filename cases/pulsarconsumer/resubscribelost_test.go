@@ -36,6 +36,7 @@ func TestConsumerSkipsNothingWhenItsReconnectIsInterrupted(t *testing.T) {
 		require.NoError(t, pulsarkit.Send(env.Context(), producer, strconv.Itoa(i)))
 	}
 	producer.Close()
+	env.MaySkip("fault/recovery-seen") // The links expect the producer to resume, but the claim is about the consumer.
 	env.Witness("a fresh consumer gets all messages", func(ctx context.Context) error {
 		fresh, err := newConsumer(env.UniqueName("witness"))
 		if err != nil {

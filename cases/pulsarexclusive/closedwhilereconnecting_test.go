@@ -72,11 +72,11 @@ var closedWhileReconnecting = testenv.Case{
 		{Client: "v0.19.0", Evidence: fenced, Fails: getsAccess, Symptom: testenv.Stall},
 		{Client: "v0.20.0", Evidence: fenced, Fails: getsAccess, Symptom: testenv.Stall},
 		{
-			Client: "v0.21.0", Evidence: fenced, Fails: getsAccess, Open: "https://github.com/milvus-io/milvus/issues/53492",
-			Symptom: testenv.Stall, Versions: ">=v0.21.0",
+			Client: "v0.21.0", Evidence: fenced, Fails: getsAccess,
+			Symptom: testenv.Stall, Versions: ">=v0.21.0 <v0.22.0",
 		},
 	},
-	KnownGood: []testenv.Combination{{Client: "v0.14.0"}, {Client: "v0.16.0"}},
+	KnownGood: []testenv.Combination{{Client: "v0.14.0"}, {Client: "v0.16.0"}, {Client: "v0.22.0"}},
 }
 
 const (

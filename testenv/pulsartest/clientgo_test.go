@@ -76,14 +76,13 @@ var clientGo = pulsartest.Client{
 			Evidence: "the message after the one that was being handled never arrives; a fresh reader reads them all",
 		}},
 		"feature-empty-values": {{
-			Client: "v0.21.0", Versions: ">=v0.11.0", Check: "records/empty", Symptom: testenv.Loss,
-			Open:     "no public report was found",
+			Client: "v0.21.0", Versions: ">=v0.11.0 <v0.22.0", Check: "records/empty", Symptom: testenv.Loss,
 			Evidence: "the consumer discards an empty message outside a batch as corrupted, and acknowledges it",
 			Helps:    "leave batching enabled, or from v0.18.0 on give each empty message a property",
 		}},
 		"closed-while-reconnecting": {{
-			Client: "v0.21.0", Versions: ">=v0.9.0", Check: "broker/no-producer", Symptom: testenv.Stall,
-			Fails: "the broker has no producer", Open: "https://github.com/milvus-io/milvus/issues/53492",
+			Client: "v0.21.0", Versions: ">=v0.9.0 <v0.22.0", Check: "broker/no-producer", Symptom: testenv.Stall,
+			Fails:    "the broker has no producer",
 			Evidence: "a closed producer is registered on the broker until the client's connections are closed",
 		}},
 	},

@@ -13,7 +13,7 @@ franz-go:
     v1.14.0, v1.14.1, v1.14.2, v1.14.3, v1.14.4, v1.15.0, v1.15.1, v1.15.2, v1.15.3, v1.15.4, v1.16.0, v1.16.1, v1.17.0,
     v1.17.1, v1.18.0, v1.18.1, v1.19.0, v1.19.1, v1.19.2, v1.19.3, v1.19.4, v1.19.5, v1.20.0, v1.20.1, v1.20.2, v1.20.3,
     v1.20.4, v1.20.5, v1.20.6, v1.20.7, v1.21.0, v1.21.1, v1.21.2, v1.21.3, v1.21.4, v1.21.5, v1.21.6, v1.21.7, v1.22.0,
-    v1.22.1, v1.22.2, v1.22.3, v1.22.4, v1.22.5
+    v1.22.1, v1.22.2, v1.22.3, v1.22.4, v1.22.5, v1.22.6
   ]
   findings:
     - id: franz-go/close-during-metadata
@@ -456,6 +456,24 @@ franz-go:
       since: v1.22.4
       fixed: v1.22.5
       reports: [https://github.com/twmb/franz-go/blob/v1.22.5/CHANGELOG.md, https://github.com/twmb/franz-go/pull/1639]
+    - id: franz-go/corrupt-data-skipped
+      title: A consumer can skip corrupt data without an error
+      impact: loss
+      since: v1.22.5
+      fixed: v1.22.6
+      reports: [https://github.com/twmb/franz-go/pull/1695]
+    - id: franz-go/start-past-the-end
+      title: A consumer whose first offset is past the end of the log starts at the beginning
+      impact: duplicates
+      since: v1.22.5
+      fixed: v1.22.6
+      reports: [https://github.com/twmb/franz-go/pull/1688]
+    - id: franz-go/lookback-misses-record
+      title: "`AfterMilli` and `LookbackOffset` miss a record that is produced during the lookup"
+      impact: loss
+      since: v1.22.5
+      fixed: v1.22.6
+      reports: [https://github.com/twmb/franz-go/pull/1680]
 
 sarama:
   releases: [
@@ -1056,7 +1074,8 @@ confluent-kafka-go:
 pulsar-client-go:
   releases: [
     v0.1.0, v0.1.1, v0.2.0, v0.3.0, v0.4.0, v0.5.0, v0.6.0, v0.7.0, v0.8.0, v0.8.1, v0.9.0, v0.10.0, v0.11.0, v0.11.1,
-    v0.12.0, v0.12.1, v0.13.0, v0.13.1, v0.14.0, v0.15.0, v0.15.1, v0.16.0, v0.17.0, v0.18.0, v0.19.0, v0.20.0, v0.21.0
+    v0.12.0, v0.12.1, v0.13.0, v0.13.1, v0.14.0, v0.15.0, v0.15.1, v0.16.0, v0.17.0, v0.18.0, v0.19.0, v0.20.0, v0.21.0,
+    v0.22.0
   ]
   findings:
     - id: pulsar-client-go/flush-without-batching
@@ -1256,6 +1275,72 @@ pulsar-client-go:
       since: v0.8.0
       fixed: v0.20.0
       reports: [https://github.com/apache/pulsar-client-go/commit/fe8aaaf19b]
+    - id: pulsar-client-go/failed-seek-stalls
+      title: A consumer delivers nothing after a failed `Seek`, until it reconnects
+      impact: stall
+      since: v0.21.0
+      fixed: v0.22.0
+      reports: [https://github.com/apache/pulsar-client-go/pull/1702]
+    - id: pulsar-client-go/failed-seek-drops
+      title: A failed `Seek` drops the messages that wait for the application
+      impact: loss
+      since: v0.21.0
+      fixed: v0.22.0
+      reports: [https://github.com/apache/pulsar-client-go/pull/1713]
+    - id: pulsar-client-go/give-up-while-subscribing
+      title: A partition that gives up reconnecting during `Subscribe` causes a panic
+      impact: panic
+      since: v0.21.0
+      fixed: v0.22.0
+      reports: [https://github.com/apache/pulsar-client-go/pull/1677]
+    - id: pulsar-client-go/abort-after-failed-send
+      title: A transaction cannot be aborted after a failed send, and blocks consumers until it times out
+      impact: stall
+      since: v0.21.0
+      fixed: v0.22.0
+      reports: [https://github.com/apache/pulsar-client-go/pull/1681]
+    - id: pulsar-client-go/oversized-key-batch
+      title: With batching by key, one batch that is too large leaves the sends of the others without a result
+      impact: stall
+      since: v0.21.0
+      fixed: v0.22.0
+      reports: [https://github.com/apache/pulsar-client-go/pull/1647]
+    - id: pulsar-client-go/zero-queue-close
+      title: A consumer without a queue cannot be closed while `Receive` waits
+      impact: stall
+      since: v0.21.0
+      fixed: v0.22.0
+      reports: [https://github.com/apache/pulsar-client-go/pull/1676]
+    - id: pulsar-client-go/close-behind-nacks
+      title: A consumer's `Close` can hang while it redelivers negatively acknowledged messages
+      impact: stall
+      since: v0.21.0
+      fixed: v0.22.0
+      reports: [https://github.com/apache/pulsar-client-go/pull/1660]
+    - id: pulsar-client-go/tiny-nack-delay
+      title: "`Subscribe` panics if the delay of negative acknowledgements is negative or tiny"
+      impact: panic
+      since: v0.21.0
+      fixed: v0.22.0
+      reports: [https://github.com/apache/pulsar-client-go/pull/1593]
+    - id: pulsar-client-go/redelivered-batch-unacknowledged
+      title: The acknowledgements of a redelivered batch are dropped if a part of it was acknowledged before
+      impact: duplicates
+      since: v0.21.0
+      fixed: v0.22.0
+      reports: [https://github.com/apache/pulsar-client-go/pull/1521]
+    - id: pulsar-client-go/shared-routers-closed
+      title: A consumer of several topics stops routing retries and dead letters once one of its topics closes
+      impact: stall
+      since: v0.21.0
+      fixed: v0.22.0
+      reports: [https://github.com/apache/pulsar-client-go/pull/1700]
+    - id: pulsar-client-go/seek-after-close
+      title: "`Seek` never returns after the consumer has closed"
+      impact: stall
+      since: v0.21.0
+      fixed: v0.22.0
+      reports: [https://github.com/apache/pulsar-client-go/pull/1663]
 
 rocketmq-clients:
   releases: [

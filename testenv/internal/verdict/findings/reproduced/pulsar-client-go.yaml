@@ -7,7 +7,8 @@
   module: github.com/apache/pulsar-client-go
   compiles: ">=v0.11.0"
   broker: Pulsar
-  recommended: v0.21.0
+  recommended: v0.22.0
+  retested: [v0.22.0]
   lacks:
     - {need: "`ProducerAccessModeWaitForExclusive`", before: v0.10.0}
   shared_reports:
@@ -79,6 +80,7 @@
     - title: A consumer stops reading its partitions when a new one cannot be added
       cases: [pulsarconsumer/partition-not-ready]
       impact: stall
+      fixed: v0.22.0
       feature: v0.1.1
       description: >-
         Partitions are added to a topic, and the first subscription to one of them fails. Pulsar 3.0.2 causes this itself,
@@ -97,6 +99,7 @@
       episode:
         schedule: consumer_start.warm-up_0ms.subscribe.metadata-error.a.x1_5ms.topic.partition-added.a
         fails: [v0.21.0]
+        passes: [v0.22.0]
         failures:
           - checks: [consumer/complete]
             schedule: '\.topic\.partition-added'
@@ -128,6 +131,7 @@
     - title: A producer reconnects without a pause while the broker cannot store messages
       cases: [pulsartest/storage-fails/pulsar-client-go]
       impact: errors
+      last_seen: v0.22.0
       design: true
       description: >-
         While no bookie is available, the broker accepts a producer, fails its write with `PersistenceError` and
@@ -140,6 +144,7 @@
       id: pulsar-client-go/canceled-while-full
       impact: stall
       introduced: v0.6.0
+      fixed: v0.22.0
       seen: {case: pulsartest/buffers-full/pulsar-client-go, with: v0.21.0, sometimes: true}
       description: >-
         A send waits for room below `MaxPendingMessages`, and its context ends at the moment that a receipt frees that room.
@@ -155,6 +160,8 @@
           because its context has ended.
       workaround: >-
         Set `DisableBlockIfQueueFull`, which avoids that wait.
+      reports:
+        - https://github.com/apache/pulsar-client-go/pull/1592
       episode:
         failures:
           - checks: [producer/closes, calls/complete]
@@ -188,6 +195,7 @@
     - title: A reader that has fallen behind skips messages after a reconnect
       cases: [pulsarquota/reader-reconnects, pulsartest/reader-queue/pulsar-client-go]
       impact: loss
+      last_seen: v0.22.0
       conditions: {faults: [disconnect], clients: [reader], symptom: loss, checks: [consumer/complete]}
       needs: [readers]
       description: >-
@@ -215,6 +223,7 @@
     - title: A reader with an inclusive start repeats a message after a reconnect
       cases: [pulsarconsumer/reader-repeats]
       impact: duplicates
+      last_seen: v0.22.0
       needs: [readers, "`StartMessageIDInclusive`"]
       description: >-
         A reader with `StartMessageIDInclusive` has caught up, and then reconnects, for example because its topic is
@@ -273,6 +282,7 @@
     - title: An exclusive consumer closes itself after its connection is silently dropped
       cases: [pulsartest/connections-silent/pulsar-client-go]
       impact: stall
+      last_seen: v0.22.0
       conditions: {faults: [silence], clients: [consumer], symptom: stall, checks: [consumer/resumes, consumer/complete]}
       needs: [exclusive subscriptions]
       design: true
@@ -298,6 +308,7 @@
     - title: Consumers get the messages of an aborted transaction
       cases: [pulsartxn/aborted-delivered]
       impact: duplicates
+      last_seen: v0.22.0
       conditions: {clients: [transactional, consumer], checks: [topic/no-aborted]}
       needs: [transactions]
       introduced: v0.11.0
@@ -322,6 +333,7 @@
     - title: A message that follows a producer's transaction is not delivered
       cases: [pulsartxn/plain-after-commit]
       impact: stall
+      last_seen: v0.22.0
       conditions: {clients: [transactional, consumer], checks: [consumer/complete]}
       needs: [transactions]
       introduced: v0.11.0
@@ -354,6 +366,7 @@
     - title: A producer that is closed while it reconnects keeps its exclusive access to a topic
       cases: [pulsarexclusive/closed-while-reconnecting, pulsartest/closed-while-reconnecting/pulsar-client-go]
       impact: stall
+      fixed: v0.22.0
       needs: [exclusive or named producers]
       # v0.11.0 to v0.16.0 reconnect and close on one goroutine.
       feature: v0.10.0
@@ -396,6 +409,7 @@
     - title: A producer stays open after it has exhausted MaxReconnectToBroker
       cases: [pulsarquota/max-reconnect]
       impact: stall
+      last_seen: v0.22.0
       conditions: {faults: [quota], clients: [producer], symptom: stall, checks: [producer/resumes], versions: ">=v0.19.0"}
       needs: ["`MaxReconnectToBroker`"]
       feature: v0.3.0
@@ -417,6 +431,7 @@
     - title: errors.Is does not match the quota error of CreateProducer
       cases: [pulsarquota/new-producer-typed]
       impact: diagnostics
+      last_seen: v0.22.0
       needs: [a backlog quota]
       design: true
       feature: v0.12.0
@@ -431,6 +446,7 @@
     - title: A producer reports an authentication failure as a timeout
       cases: [pulsarsecurity/refused-typed]
       impact: diagnostics
+      last_seen: v0.22.0
       needs: [authentication]
       description: >-
         The broker rejects the client's token, for example because it has expired. `CreateProducer` retries until its
@@ -450,6 +466,7 @@
     - title: With deduplication, a message that another one overtakes is acknowledged but lost
       id: pulsar-client-go/overtaken-sequence
       impact: loss
+      fixed: v0.22.0
       needs: [deduplication, delayed or unbatched messages]
       since: v0.12.0
       description: >-
@@ -478,6 +495,7 @@
       episode:
         schedule: producer_buffer=3_unbatched=true_start.metadata.service-not-ready.x1_start.warm-up_0ms.send.a.x1_42ms.producer.response-lost.x1_hit3ms.send.b.x7_hit38ms.send-sync.c.x2_hit38ms.send.b.x1
         fails: [v0.21.0]
+        passes: [v0.22.0]
         failures:
           - checks: [topic/no-loss]
             schedule: '_unbatched=true.*(\.(send[a-z-]*|stream)\.a\..*\.(send[a-z-]*|stream)\.[bc]\.|\.(send[a-z-]*|stream)\.b\..*\.(send[a-z-]*|stream)\.[ac]\.|\.(send[a-z-]*|stream)\.c\..*\.(send[a-z-]*|stream)\.[ab]\.)'
@@ -485,6 +503,7 @@
     - title: A consumer discards an empty message without properties that is not in a batch
       cases: [pulsartest/feature-empty-values/pulsar-client-go]
       impact: loss
+      fixed: v0.22.0
       needs: [empty messages, any producer without batching]
       since: v0.11.0
       description: >-
@@ -511,6 +530,7 @@
     - title: A send that races with Close panics
       id: pulsar-client-go/send-during-close-panics
       impact: panic
+      fixed: v0.22.0
       introduced: v0.11.1
       description: >-
         One goroutine closes a producer while another is inside `Send` or `SendAsync`, past the check that the producer is
@@ -532,6 +552,7 @@
       episode:
         schedule: producer_buffer=1_10ms.send.b.x3_10ms.close
         fails: [v0.21.0]
+        passes: [v0.22.0]
         failures:
           - checks: [calls/no-panic]
             cause: '^Send(Async)? panics at producer_partition\.go'
@@ -540,6 +561,7 @@
     - title: A send or Flush just before or during Close never completes
       id: pulsar-client-go/send-during-close-hangs
       impact: stall
+      fixed: v0.22.0
       since: v0.11.1
       description: >-
         A producer is closed while a message is still queued for its event loop or waits in the open batch, or while a
@@ -561,6 +583,7 @@
       episode:
         schedule: producer_1ms.send.c.x1_1ms.close
         fails: [v0.21.0]
+        passes: [v0.22.0]
         failures:
           - checks: [calls/complete]
             cause: '^(the callback of SendAsync|(Send|SendAsync|Flush) does)'
@@ -572,6 +595,7 @@
     - title: A send with more chunks than MaxPendingMessages blocks until its context ends
       id: pulsar-client-go/chunks-exceed-queue
       impact: stall
+      last_seen: v0.22.0
       needs: ["`EnableChunking`", a low `MaxPendingMessages`]
       feature: v0.10.0
       since: v0.12.0
@@ -602,6 +626,7 @@
     - title: An Ack with AckWithResponse, HasNext or GetLastMessageIDs that races with Close never returns
       id: pulsar-client-go/ack-during-close
       impact: stall
+      fixed: v0.22.0
       needs: ["`AckWithResponse`, `HasNext` or `GetLastMessageIDs`"]
       feature: v0.9.0
       since: v0.10.0
@@ -626,6 +651,7 @@
         expected: >-
           `Ack` and `HasNext` return, also while the client is being closed.
         fails: [v0.21.0]
+        passes: [v0.22.0]
         failures:
           - checks: [consumer/closes]
             cause: 'ckID(Common|List|Cumulative)'
@@ -640,6 +666,7 @@
     - title: A ReconsumeLater that races with Close never returns
       id: pulsar-client-go/reconsume-during-close
       impact: stall
+      fixed: v0.22.0
       needs: ["`RetryEnable`"]
       feature: v0.3.0
       since: v0.9.0
@@ -662,6 +689,7 @@
         expected: >-
           `ReconsumeLater` returns, also while the consumer is being closed.
         fails: [v0.21.0]
+        passes: [v0.22.0]
         failures:
           - checks: [consumer/closes]
             cause: '^Run does not return from pulsar\.\(\*\w*[cC]onsumer\)\.ReconsumeLater'
@@ -699,6 +727,7 @@
     - title: With batch index acknowledgements, ReconsumeLater can deadlock a consumer whose queue is small
       id: pulsar-client-go/reconsume-with-full-queue
       impact: stall
+      last_seen: v0.22.0
       needs: ["`RetryEnable`", batch index acknowledgements]
       feature: v0.10.0
       since: v0.20.0
@@ -732,6 +761,7 @@
     - title: A Subscribe that fails leaks the goroutine of its dead-letter policy
       id: pulsar-client-go/dead-letter-router-leak
       impact: leak
+      fixed: v0.22.0
       needs: [a `DLQ` policy]
       since: v0.9.0
       description: >-
@@ -751,6 +781,7 @@
         expected: >-
           A `Subscribe` that returns an error leaves no goroutines running.
         fails: [v0.21.0]
+        passes: [v0.22.0]
         failures:
           - checks: [goroutines/released]
             cause: 'dlqRouter'
@@ -759,6 +790,7 @@
     - title: A consumer of several topics stops reading one whose reconnect is rejected
       id: pulsar-client-go/one-topic-given-up
       impact: stall
+      last_seen: v0.22.0
       needs: [a consumer of several topics]
       design: true
       since: v0.9.0
@@ -784,6 +816,7 @@
     - title: A producer that closes itself leaks a goroutine
       id: pulsar-client-go/self-close-leak
       impact: leak
+      last_seen: v0.22.0
       introduced: v0.17.0
       description: >-
         A reconnect is rejected with `TopicNotFound`, and the partition's producer closes itself. Its reconnecting
@@ -810,6 +843,7 @@
       impact: stall
       feature: v0.20.0
       since: v0.20.0
+      fixed: v0.22.0
       description: >-
         During `Subscribe`, one partition subscribes and then loses its connection, and the subscription of another
         partition fails. `Subscribe` then blocks forever while it closes the first partition. Only random episodes have
@@ -823,6 +857,8 @@
           partition waits for its dispatcher and never handles the close.
       workaround: >-
         None has been tested.
+      reports:
+        - https://github.com/apache/pulsar-client-go/pull/1669
       episode:
         fails: [v0.21.0]
         failures:
@@ -832,6 +868,7 @@
     - title: A connection that is opened while the client closes stays open
       id: pulsar-client-go/connection-outlives-close
       impact: leak
+      fixed: v0.22.0
       since: v0.9.0
       description: >-
         A connection breaks while the client is being closed, and a producer or consumer that is still reconnecting opens
@@ -849,6 +886,7 @@
       episode:
         schedule: producer_start.close-producer.request-lost.x1
         fails: [v0.21.0]
+        passes: [v0.22.0]
         failures:
           - checks: [goroutines/released]
             cause: '^a goroutine of internal\.\(\*connection'
@@ -857,9 +895,9 @@
     - title: A consumer of a non-persistent topic drops the messages that follow an acknowledgement
       cases: [pulsarconsumer/non-persistent]
       impact: loss
+      fixed: v0.22.0
       needs: [non-persistent topics]
       introduced: v0.10.0
-      unreleased_fix: https://github.com/apache/pulsar-client-go/pull/1561
       description: >-
         A consumer with default settings acknowledges the messages of a non-persistent topic. After each acknowledgement, it
         drops all messages that arrive in up to 100 ms, without an error. The broker has delivered them.
