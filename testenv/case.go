@@ -148,7 +148,10 @@ func Program(name string) Client { return Client{Module: name, program: true} }
 // is not blamed for numbered messages that the test's consumer has received but has not reported as handled.
 //
 // The case also fails if the broker has to be killed in a graceful stop, if it cannot start again after a fault, or if a
-// graceful fault makes it forget an acknowledgement or a commit of a numbered topic.
+// graceful fault makes it forget an acknowledgement or a commit of a numbered topic. The broker is not blamed for those if the
+// machine lacked CPU time, memory, files or a port, if another fault of its nodes was active or may have made it forget, or after
+// a RestartWith that does more than upgrade a release within its major version. Nor is it blamed for the stop of a Kafka node whose
+// peers had exited before it, or for the start of an attached broker or of a spare that has never run.
 var NoClient = Client{none: true}
 
 // Version returns the version of Module that the test was built with. It returns FORK@VERSION if the module is replaced

@@ -53,7 +53,7 @@ type ProgramSpec struct {
 
 // RunProgram starts a program as a process, and returns once it has started:
 //
-//	env := testenv.Incident(t, issue, testenv.Program("billing"))
+//	env := testenv.Begin(t)
 //	kafka := env.StartKafka(testenv.KafkaSpec{})
 //	billing := env.RunProgram(testenv.ProgramSpec{Package: "../cmd/billing", Args: []string{"-brokers", kafka.Addresses()[0]}})
 //

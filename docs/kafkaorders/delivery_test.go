@@ -13,7 +13,7 @@ import (
 
 func TestDelivery(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "https://example.com/incidents/24", kgo.NewClient, testenv.Case{Shares: true})
+	env := testenv.Begin(t, testenv.Case{Shares: true})
 	broker := env.StartKafka(testenv.KafkaSpec{})
 	orders := numbered.NewTopic(env, broker, numbered.Spec{})
 	orders.RequireDelivery(func() (numbered.SendFunc, io.Closer, error) {

@@ -33,11 +33,11 @@ func runConsumer(ctx context.Context, brokers []string, group, topic string, han
 
 func TestNoLoss(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "https://example.com/incidents/16", kgo.NewClient, testenv.Case{Shares: true})
-	broker := env.StartKafka(testenv.KafkaSpec{})
-	orders := numbered.NewTopic(env, broker, numbered.Spec{})
-	service := env.RunService(func(ctx context.Context) error { // Your consumer runs until ctx ends.
-		return runConsumer(ctx, broker.Addresses(), orders.Group, orders.Name, func(value []byte) { orders.Handled(value) })
+	env := testenv.Begin(t)
+	kafka := env.StartKafka(testenv.KafkaSpec{})
+	orders := numbered.NewTopic(env, kafka, numbered.Spec{})
+	consumer := env.RunService(func(ctx context.Context) error { // Your consumer runs until ctx ends.
+		return runConsumer(ctx, kafka.Addresses(), orders.Group, orders.Name, func(value []byte) { orders.Handled(value) })
 	})
-	orders.RequireNoLoss(service) // It must handle every message, through outages, rebalances, redeployments and crashes.
+	orders.RequireNoLoss(consumer) // It must handle every message, through outages, rebalances, redeployments and crashes.
 }

@@ -27,7 +27,7 @@ func consume(ctx context.Context, brokers []string, orders *numbered.Topic) erro
 
 func TestTakeover(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "https://example.com/incidents/20", kgo.NewClient, testenv.Case{Concurrent: true})
+	env := testenv.Begin(t, testenv.Case{Concurrent: true})
 	kafka := env.StartKafka(testenv.KafkaSpec{})
 	orders := numbered.NewTopic(env, kafka, numbered.Spec{Partitions: 2})
 	first, second := kafka.NewInstance(), kafka.NewInstance()

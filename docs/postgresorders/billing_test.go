@@ -10,7 +10,7 @@ import (
 
 func TestEachOrderIsChargedOnce(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "https://example.com/incidents/21", testenv.Program("billing"), testenv.Case{Concurrent: true})
+	env := testenv.Begin(t, testenv.Case{Concurrent: true})
 	kafka := env.StartKafka(testenv.KafkaSpec{})
 	orders := numbered.NewTopic(env, kafka, numbered.Spec{ExactlyOnce: true})
 	postgres := startPostgres(t)

@@ -39,7 +39,7 @@ func runConsumer(ctx context.Context, url, subscription, topic string, handle fu
 
 func TestNoLoss(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "https://example.com/incidents/22", pulsar.NewClient, testenv.Case{Concurrent: true})
+	env := testenv.Begin(t, testenv.Case{Concurrent: true})
 	broker := env.StartPulsar(testenv.PulsarSpec{})
 	orders := numbered.NewTopic(env, broker, numbered.Spec{})
 	service := env.RunService(func(ctx context.Context) error {

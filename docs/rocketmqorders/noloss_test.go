@@ -44,7 +44,7 @@ func runConsumer(ctx context.Context, endpoint, group, topic string, handle func
 
 func TestNoLoss(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "https://example.com/incidents/23", rmq.NewSimpleConsumer, testenv.Case{Concurrent: true})
+	env := testenv.Begin(t, testenv.Case{Concurrent: true})
 	broker := env.StartRocketMQ(testenv.RocketMQSpec{})
 	orders := numbered.NewTopic(env, broker, numbered.Spec{})
 	service := env.RunService(func(ctx context.Context) error {

@@ -16,6 +16,10 @@ import (
 //   - The messages are in order, the group's position has not gone back, and no message is repeated without a reason.
 //   - Each message of [Spec.Poison], and no other, arrives in the dead-letter topic within another budget.
 //
+// A group of several members has settled once it has worked for ten seconds without a new member or a rebalance, or for up to
+// twenty if its changes were far apart. An instance gets twenty seconds from its start to join, and at least 75 s to return after
+// a fault, because the broker may first have to let a session expire.
+//
 // If order is required, the wait ends two seconds after the handler and the group's position have both passed an unhandled
 // message. The handler has passed it once it has handled a later message of the same key that the wait includes. Calls for
 // several topics in a row share their waits, if those topics are fed.

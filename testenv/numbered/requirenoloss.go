@@ -29,7 +29,13 @@ import (
 // The first failure ends the test, and a pass logs the faults that the service has survived. After each fault, the consumer may
 // handle no waiting message for 75 s on Kafka, for 150 s elsewhere, or for the longest budget of an earlier wait of the case.
 //
-// A message in the topic of [Spec.DeadLetters] is not lost if its store has kept failing.
+// A message in the topic of [Spec.DeadLetters] is not lost if more than one of its requests was rejected, a request was held, or
+// the link was cut while the service had it.
+//
+// A message that is committed after a failed write is lost about three seconds later, once a later one has its result. It gets the
+// whole budget if it has a copy in another topic, or in a file in a program's working directory, its {scratch} or the temporary
+// paths that it is given. It also does if a write with its number has reached a store, or if the link cannot see the number and
+// the [Spec] has AnyOrder.
 func (t *Topic) RequireNoLoss(s *testenv.Service) {
 	t.report.T.Helper()
 	runner := t.owners.RunnerOf(s)

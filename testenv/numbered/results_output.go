@@ -20,7 +20,9 @@ import (
 // accept both formats. A value cannot contain a line break or a NUL byte.
 //
 // Decode may also find a number in a line of the log. Once a program has printed a message's value or number alone, only such
-// lines count. Otherwise, the case ends as inconclusive if it cannot tell the results from the log.
+// lines count. Otherwise, a line does not count if its kind first appears after a fault, or if it has a word such as "dropped" or
+// "error" that not all lines have. The case ends as inconclusive if a message has two different lines that would both count, or
+// only a line that may be a result in another form.
 //
 // The program has to flush each line before it commits the message, as Python does only with -u. Order is required only among
 // the lines of one program. The instances that [testenv.Service.ScaleOut] adds to a program are read too.

@@ -126,7 +126,7 @@ func TestPagesThatTheOutputNamesAreThere(t *testing.T) {
 		"reference/clients.md", "reference/commands.md", "reference/error-codes.md", "reference/settings.md",
 		"reference/audit.md", "reference/brokers.md", "reference/ci.md", "reference/episodes.md", "reference/findings.md",
 		"reference/performance.md", "reference/up.md", "reference/suites.md",
-		"conformance.md", "service.md", "writing-cases.md",
+		"conformance.md", "service.md", "tutorial.md", "writing-cases.md",
 	} {
 		page, anchor, _ := strings.Cut(link, "#")
 		if all := anchors(t, root+"docs/"+page); anchor != "" {
@@ -212,7 +212,7 @@ func TestFilesNamedInTheDocumentsAreThere(t *testing.T) {
 
 // manual has the pages that a new user reads. Everything else is for look-up.
 var manual = []string{
-	"README.md", "docs/running.md", "docs/writing-cases.md", "docs/conformance.md",
+	"README.md", "docs/tutorial.md", "docs/running.md", "docs/writing-cases.md", "docs/conformance.md",
 	"docs/service.md", "docs/existing-tests.md", "docs/upgrades.md", "docs/failures.md",
 }
 

@@ -11,11 +11,12 @@ import (
 
 const rootHelp = `faultgate tests clients of Kafka, Pulsar and RocketMQ against real brokers that fail.
 
-First steps, in your service's directory:
-  faultgate audit                                  list the known bugs of your client versions, in seconds
-  faultgate compare -within 5m -base origin/main   decide whether an upgrade of a client may be merged
-  faultgate new -client franz-go -issue URL        add a case for an incident, in a tests module with your versions
-  faultgate new                                    write the configuration file of "faultgate service"
+To test whether your consumer loses messages, run these in its directory (docs/tutorial.md):
+  faultgate new -kind consumer -name no-loss   write the test, in the module brokertests; then fill it in
+  cd brokertests
+  faultgate pin                                update that module to the test's imports and your service's versions
+  go test -v                                   run the test
+  faultgate run -own                           run it in CI, with the versions that your service has then
 
 Flags take one dash or two.`
 
@@ -31,12 +32,13 @@ type task struct {
 // tasks returns all commands, in the order of the help. Each needs an Example.
 func tasks() []task {
 	return []task{
+		{"Test your service", []*cobra.Command{newNew(), newPin(), newRun()}},
 		{"Choose and upgrade a client or a broker", []*cobra.Command{newAudit(), newCompare(), newBisect()}},
-		{"Test your code", []*cobra.Command{
-			newNew(), newRun(), newControls(), newList(), newService(), newUp(), newInject(), newHeal(), newSweep(), newExplore(),
+		{"Test in other ways", []*cobra.Command{
+			newControls(), newList(), newService(), newUp(), newInject(), newHeal(), newSweep(), newExplore(),
 		}},
 		{"Share a result", []*cobra.Command{newReport(), newExport()}},
-		{setupTask, []*cobra.Command{newDoctor(), newBase(), newPin(), newPrefetch(), newPlan(), newMerge(), newVersion()}},
+		{setupTask, []*cobra.Command{newDoctor(), newBase(), newPrefetch(), newPlan(), newMerge(), newVersion()}},
 		{"Maintain brokerfault", []*cobra.Command{newJudge()}},
 	}
 }

@@ -45,7 +45,8 @@ package's sweep or exploration, or the library that --client names.
 Without flags, it writes faultgate.yaml, a commented template for faultgate service (docs/service.md), with the
 broker of the module's client.`
 
-const newExamples = `  faultgate new --client sarama --name scaler-follows-coordinator --issue https://example.com/incidents/17
+const newExamples = `  faultgate new --kind consumer --name no-loss
+  faultgate new --client sarama --name scaler-follows-coordinator --issue https://example.com/incidents/17
   faultgate new --client franz-go --kind consumer --name rebalance --issue https://example.com/incidents/18
   faultgate new --kind consumer --broker pulsar --name no-loss --issue https://example.com/incidents/19
   faultgate new --client github.com/IBM/sarama --name orders-bus

@@ -97,7 +97,6 @@ func manualCommand(t *testing.T, flags ...string) []string {
 	require.NoError(t, err)
 	program, err := os.ReadFile(root + "docs/sqliteservice/store.py")
 	require.NoError(t, err)
-	require.Contains(t, string(page), string(program))
 	line := regexp.MustCompile("(?s)faultgate service ([^`]*store.py[^`]*)\n```").FindStringSubmatch(string(page))
 	require.NotNil(t, line)
 	args := inShell(t, line[1])

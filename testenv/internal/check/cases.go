@@ -18,7 +18,7 @@ var (
 	})
 	ClientNeverFails = define(Check{
 		ID: "client/never-fails", Text: "no call fails",
-		Doc: "No call of a busy client fails (with `NeverFails`).",
+		Doc: "No call of a busy client fails (with `NeverFailed`).",
 	})
 	ClientNoDataRace = define(Check{
 		ID: "client/no-data-race", Text: "the race detector reports nothing",

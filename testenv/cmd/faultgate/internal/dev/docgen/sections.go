@@ -63,7 +63,6 @@ func ExampleSections(root string) ([]Section, error) {
 	pulsar, errPulsar := lastFunction(root + "docs/pulsarorders/noloss_test.go")
 	rocketmq, errRocketMQ := lastFunction(root + "docs/rocketmqorders/noloss_test.go")
 	ordinary, errOrdinary := lastFunction(root + "docs/kafkaorders/ordinary_test.go")
-	database, errDatabase := lastFunction(root + "docs/postgresorders/billing_test.go")
 	takeover, errTakeover := lastFunction(root + "docs/kafkaorders/takeover_test.go")
 	starter, errStarter := adapters.Standalone{
 		Module: "github.com/IBM/sarama", Package: "brokertests", Test: "TestOrdersBus", Name: "orders-bus", Prefix: "ordersBus",
@@ -73,12 +72,11 @@ func ExampleSections(root string) ([]Section, error) {
 		Marked("docs/writing-cases.md", "delivery", "```go\n"+delivery+"```\n"),
 		Marked("docs/writing-cases.md", "pulsar", "```go\n"+pulsar+"```\n"),
 		Marked("docs/writing-cases.md", "rocketmq", "```go\n"+rocketmq+"```\n"),
-		Marked("docs/writing-cases.md", "database", "```go\n"+database+"```\n"),
 		Marked("docs/writing-cases.md", "takeover", "```go\n"+takeover+"```\n"),
 		Marked("docs/existing-tests.md", "ordinary", "```go\n"+ordinary+"```\n"),
 		Marked("README.md", "case", "```go\n"+kafka+"```\n"),
 		Marked("docs/reference/suites.md", "starter", "```go\n"+string(starter)+"```\n"),
-	}, errors.Join(errScenario, errDelivery, errKafka, errPulsar, errRocketMQ, errOrdinary, errDatabase, errTakeover, errStarter)
+	}, errors.Join(errScenario, errDelivery, errKafka, errPulsar, errRocketMQ, errOrdinary, errTakeover, errStarter)
 }
 
 func lastFunction(file string) (string, error) {
