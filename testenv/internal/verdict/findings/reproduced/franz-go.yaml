@@ -7,7 +7,8 @@
   module: github.com/twmb/franz-go
   compiles: ">=v1.16.1"
   broker: Kafka
-  recommended: v1.22.5
+  recommended: v1.22.6
+  retested: [v1.22.6]
   lacks:
     - {need: KIP-848 groups, before: v1.19.0}
     - {need: share groups, before: v1.21.0}
@@ -80,6 +81,7 @@
     - title: A client keeps retrying a hung coordinator after another broker has taken over
       cases: [kafkatxn/commit-takeover, kafkatxn/exactly-once, kafkatxn/join-takeover, kafkatest/coordinator-hangs/franz-go]
       impact: stall
+      last_seen: v1.22.6
       conditions: {faults: [pause], checks: [commit/returns, consumer/commits, consumer/commits-advance, consumer/keeps-committing]}
       since: v1.16.1
       description: >-
@@ -198,6 +200,7 @@
     - title: A committed transaction loses records after an earlier one gave up during a leader change
       id: franz-go/sequence-reused-after-abort
       impact: loss
+      last_seen: v1.22.6
       needs: [transactions]
       since: v1.16.1
       description: >-
@@ -251,6 +254,7 @@
     - title: A first transaction waits for the next metadata refresh if its coordinator has a new address
       id: franz-go/coordinator-address
       impact: stall
+      last_seen: v1.22.6
       needs: [transactions]
       since: v1.16.1
       description: >-
@@ -279,6 +283,7 @@
     - title: A member never fetches its partitions after four `UNKNOWN_TOPIC_ID` responses to OffsetFetch
       id: franz-go/offset-fetch-unknown-topic-id
       impact: stall
+      last_seen: v1.22.6
       feature: v1.21.0
       brokers: {from: 4.2.0}
       since: v1.21.0
@@ -301,6 +306,7 @@
     - title: GroupTransactSession.End fails after one timeout of its offset commit
       id: franz-go/txn-offset-commit-not-retried
       impact: errors
+      last_seen: v1.22.6
       needs: [transactions, "`GroupTransactSession`"]
       since: v1.16.1
       description: >-
@@ -393,6 +399,7 @@
     - title: Close blocks for 46 s if the consumer is joining a group whose coordinator hangs
       cases: [kafkatxn/close-while-joining]
       impact: delay
+      last_seen: v1.22.6
       feature: v1.15.0
       description: >-
         A service shuts down while its consumer is joining a group whose coordinator hangs. `Close` takes 46 s, even after
@@ -455,6 +462,7 @@
     - title: A producer rejects a recreated topic until it is purged
       cases: [kafkatest/topic-recreated/franz-go-without-workarounds]
       impact: stall
+      last_seen: v1.22.6
       needs: [a recreated topic]
       introduced: v1.22.0
       design: true
@@ -478,6 +486,7 @@
     - title: A consumer commits its old offset to a topic that is recreated while paused
       cases: [kafkametadata/recreated-topic-offsets-paused]
       impact: loss
+      last_seen: v1.22.6
       needs: [a recreated topic, "`PauseFetchTopics`"]
       design: true
       description: >-

@@ -7,7 +7,8 @@
   module: github.com/IBM/sarama
   compiles: ">=v1.26.1"
   broker: Kafka
-  recommended: v1.62.0
+  recommended: v1.63.0
+  retested: [v1.63.0]
   lacks:
     - {need: KIP-848 groups}
     - {need: share groups}
@@ -20,6 +21,7 @@
     - title: By default the producer can lose acknowledged records
       cases: [kafkaclients/followers-hang/sarama-by-default]
       impact: loss
+      last_seen: v1.63.0
       design: true
       description: >-
         By default only the leader acknowledges a record, so the record is lost if the leader dies before replicating it.
@@ -86,6 +88,7 @@
     - title: A running consumer skips records of a recreated topic that has outgrown its offset
       cases: [kafkaclients/topic-recreated/sarama]
       impact: loss
+      last_seen: v1.63.0
       conditions: {faults: [topic-recreated], clients: [group], symptom: loss, checks: [consumer/complete]}
       needs: [a recreated topic]
       feature: v1.19.0
@@ -102,6 +105,7 @@
     - title: A consumer group can stop committing for a minute or more while its coordinator hangs
       cases: [kafkaclients/coordinator-hangs/sarama]
       impact: stall
+      last_seen: v1.63.0
       conditions: {faults: [pause], clients: [group], checks: [consumer/commits, consumer/commits-advance, consumer/keeps-committing]}
       feature: v1.19.0
       description: >-
@@ -138,6 +142,7 @@
     - title: A consumer that starts while one partition has no leader reads none of the topic
       cases: [kafkaclients/leaderless-group]
       impact: stall
+      last_seen: v1.63.0
       introduced: v1.48.1
       unaffected: [v1.45.1, v1.48.0] # With these, the case fails because of sarama/leaderless-partition-late.
       description: >-
@@ -189,6 +194,7 @@
     - title: A consumer skips records after an unclean election
       cases: [kafkaclients/unclean-election/sarama]
       impact: loss
+      last_seen: v1.63.0
       conditions: {faults: [truncation], clients: [consumer], checks: [consumer/detects-truncation, consumer/complete]}
       needs: [unclean elections]
       design: true
@@ -206,6 +212,7 @@
     - title: A producer that gets no producer ID leaks its client
       id: sarama/constructor-leaks-client
       impact: leak
+      fixed: v1.63.0
       needs: ["`Producer.Idempotent`"]
       feature: v1.20.0
       since: v1.26.1
@@ -227,6 +234,7 @@
           A `NewAsyncProducer` that returns an error leaves no goroutines running.
         rate: In one run with v1.62.0, 20 of 20 replays failed.
         fails: [v1.62.0]
+        passes: [v1.63.0]
         failures:
           - checks: [goroutines/released]
             cause: 'sarama\.\(\*(Broker|client)\)'
@@ -235,6 +243,7 @@
     - title: A fenced producer uses up all its retries before a send fails
       id: sarama/fenced-producer-retries
       impact: delay
+      last_seen: v1.63.0
       needs: [transactions]
       feature: v1.37.0
       since: v1.37.0
@@ -265,6 +274,7 @@
     - title: A producer stops retrying a batch if the lookup of its leader fails
       id: sarama/retry-without-leader
       impact: errors
+      last_seen: v1.63.0
       feature: v1.20.0
       since: v1.20.0
       description: >-

@@ -114,6 +114,16 @@ func TestPackageThatDoesNotCompileMayHaveTheCase(t *testing.T) {
 	require.ErrorAs(t, err, new(results.EnvironmentError))
 }
 
+func TestCaseThatLearnsItsBrokerAsItRunsIsSelectedForAny(t *testing.T) {
+	cases := results.Catalogue{
+		{Case: "orders/inferred", Package: "example.com/orders", AnyClient: true},
+		{Case: "orders/named", Package: "example.com/orders", AnyClient: true, Broker: "kafka"},
+	}
+	got, err := Query{}.narrow(cases, suite.Set{Brokers: []suite.Broker{{Name: "pulsar"}}})
+	require.NoError(t, err)
+	require.Equal(t, cases[:1], got)
+}
+
 func TestCasesAreNarrowedByKindClientAndBroker(t *testing.T) {
 	const plain, sweep, explore = "kafkatxn/hanging", "kafkatest/sweep/franz-go", "kafkatest/explore/franz-go"
 	const quota, unnamed = "pulsarquota/self-heal", "orders/lost"

@@ -238,14 +238,14 @@ func (s Set) verify(cell *results.Cell) {
 }
 
 // About returns the cases that use one of these brokers, or all cases if no broker is given. An ordinary test may use
-// any broker. unknown names the other cases for which [BrokerOf] returns "".
+// any broker, as may a case that names neither a library nor a broker. unknown names the other cases for which [BrokerOf] returns "".
 func About(c results.Catalogue, brokers []Broker) (about results.Catalogue, unknown []string) {
 	if len(brokers) == 0 {
 		return c, nil
 	}
 	for _, e := range c {
 		switch name := BrokerOf(e); {
-		case e.IsOrdinary(), slices.ContainsFunc(brokers, func(b Broker) bool { return b.Name == name }):
+		case e.IsOrdinary(), name == "" && e.AnyClient, slices.ContainsFunc(brokers, func(b Broker) bool { return b.Name == name }):
 			about = append(about, e)
 		case name == "":
 			unknown = append(unknown, e.Case)
