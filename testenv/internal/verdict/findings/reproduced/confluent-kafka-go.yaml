@@ -7,7 +7,8 @@
   module: github.com/confluentinc/confluent-kafka-go/v2
   compiles: ">=v1.8.2"
   broker: Kafka
-  recommended: v2.15.1
+  recommended: v2.16.1
+  retested: [v2.16.1]
   lacks:
     - {need: KIP-848 groups, before: v2.4.0}
     - {need: share groups}
@@ -18,6 +19,7 @@
     - title: A consumer does not fetch its partitions after OffsetFetch gets one coordinator error
       cases: [kafkaclients/start.offset-fetch.not-coordinator.once/confluent-kafka-go]
       impact: stall
+      last_seen: v2.16.1
       conditions: {faults: [OffsetFetch NOT_COORDINATOR], clients: [group], symptom: stall, checks: [consumer/resumes, consumer/complete]}
       description: >-
         If the OffsetFetch after an assignment gets `NOT_COORDINATOR` or `COORDINATOR_NOT_AVAILABLE`, as when the
@@ -42,6 +44,7 @@
     - title: A new idempotent producer loses its first batch if that is rejected while the next is in flight
       cases: [kafkaclients/start.produce.not-leader-or-follower.once/confluent-kafka-go]
       impact: loss
+      last_seen: v2.16.1
       conditions: {faults: [Produce NOT_LEADER_OR_FOLLOWER], clients: [idempotent], symptom: loss, checks: [topic/no-loss]}
       needs: [idempotence or transactions]
       description: >-
@@ -72,6 +75,7 @@
     - title: Without idempotence, records are reordered although max.in.flight is 1
       id: confluent-kafka-go/reordered-with-one-in-flight
       impact: order
+      last_seen: v2.16.1
       needs: ["`max.in.flight=1` without idempotence"]
       design: true
       description: >-
@@ -93,6 +97,7 @@
     - title: An unclean election is fatal for an idempotent producer
       cases: [kafkaclients/unclean-election/confluent-kafka-go]
       impact: stall
+      last_seen: v2.16.1
       conditions: {faults: [truncation], clients: [idempotent], checks: [producer/resumes]}
       needs: [unclean elections, idempotence or transactions]
       design: true
@@ -139,6 +144,7 @@
     - title: A consumer floods the brokers with metadata requests while a new leader rejects its offset validation
       cases: [kafkaclients/leaders-move-again/confluent-kafka-go, kafkaclients/moved-in-start/confluent-kafka-go]
       impact: errors
+      last_seen: v2.16.1
       feature: v2.1.0
       description: >-
         While a new leader rejects its lookups or validations of offsets, the consumer requests metadata up to
@@ -157,6 +163,7 @@
       id: confluent-kafka-go/duplicate-after-rejection
       since: v2.3.0
       impact: duplicates
+      last_seen: v2.16.1
       needs: [idempotence]
       description: >-
         One batch fails in a way that starts a new producer epoch, while another has been stored but its response is lost.
@@ -185,6 +192,7 @@
     - title: By default a producer waits 49 s after its connections are silently dropped
       cases: [kafkaclients/connections-silent/confluent-kafka-go-by-default]
       impact: delay
+      last_seen: v2.16.1
       design: true
       description: >-
         A NAT or firewall drops a producer's connections without closing them. The producer resumes after 49 s, when its
@@ -195,6 +203,7 @@
     - title: By default a consumer group pauses for 88 s while its coordinator hangs
       cases: [kafkaclients/coordinator-hangs/confluent-kafka-go-by-default]
       impact: delay
+      last_seen: v2.16.1
       design: true
       description: >-
         The group coordinator hangs, and another broker takes over. Commits resume after 43 s, and consumption after 88 s.
@@ -205,6 +214,7 @@
     - title: A running consumer skips records of a recreated topic that has outgrown its offset
       cases: [kafkaclients/topic-recreated/confluent-kafka-go]
       impact: loss
+      last_seen: v2.16.1
       conditions: {faults: [topic-recreated], clients: [group], symptom: loss, checks: [consumer/complete]}
       needs: [a recreated topic]
       description: >-
