@@ -68,11 +68,11 @@ var resubscribeLost = testenv.Case{
 	Claim:      "a busy consumer that loses its connection again while it resubscribes gets all messages",
 	Concurrent: true,
 	KnownBad: []testenv.Combination{{
-		Client: "v0.21.0", Versions: ">=v0.20.0", Check: "consumer/complete", Symptom: testenv.Stall, Open: pulsarkit.NotReported,
+		Client: "v0.21.0", Versions: ">=v0.20.0 <v0.22.0", Check: "consumer/complete", Symptom: testenv.Stall,
 		Evidence: "the client subscribes twice on one connection and clears its queue in between; " +
 			"the broker does not resend those messages",
 	}},
-	KnownGood: []testenv.Combination{{Client: "v0.18.0"}},
+	KnownGood: []testenv.Combination{{Client: "v0.18.0"}, {Client: "v0.22.0"}},
 }
 
 func receivesAll(ctx context.Context, consumer pulsar.Consumer, n int) error {

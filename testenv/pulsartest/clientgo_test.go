@@ -58,7 +58,7 @@ var clientGo = pulsartest.Client{
 			Evidence: "the client treats ConsumerBusy on a reconnect as fatal, and closes the consumer",
 		}},
 		"reconnect.subscribe.re*": {{
-			Client: "v0.21.0", Versions: ">=v0.20.0", Check: "consumer/complete", Symptom: testenv.Stall, Open: "no public report was found",
+			Client: "v0.21.0", Versions: ">=v0.20.0 <v0.22.0", Check: "consumer/complete", Symptom: testenv.Stall,
 			Evidence: "the client subscribes twice and clears its queue in between, as in pulsarconsumer/resubscribe-lost",
 		}},
 		"storage-fails": {{

@@ -107,6 +107,7 @@
     - title: A consumer skips its queued messages if its connection is lost again while it resubscribes
       cases: [pulsarconsumer/resubscribe-lost]
       impact: loss
+      fixed: v0.22.0
       conditions: {faults: [SUBSCRIBE lost], clients: [consumer], symptom: stall, checks: [consumer/complete]}
       introduced: v0.20.0 # Older releases register the consumer after it has subscribed.
       description: >-
