@@ -24,6 +24,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/run/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/findings"
 )
 
@@ -112,7 +113,7 @@ func retest(ctx context.Context, r release, ids *regexp.Regexp) error {
 	})
 	runner := suite.Runner{Suite: s, Listing: listing}.WithFinished(func(p results.Progress) {
 		if c := p.Cell; c != nil && c.Partial != results.Unfinished {
-			fmt.Fprintf(os.Stderr, "%s with %s: %s\n", c.Case, c.With, c.Outcome())
+			fmt.Fprintf(os.Stderr, "%s with %s: %s\n", c.Case, c.With, evidence.Verdict(c.Outcome()))
 		}
 	})
 	outcomes, err := r.examine(open, listing.Cases, func(probes []controls.Probe, count int) ([]controls.Tally, error) {
