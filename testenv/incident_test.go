@@ -44,7 +44,7 @@ func TestBeginTakesItsClientFromWhatTheCaseRuns(t *testing.T) {
 		"nothing":                        {"kafka", nil, own, "^$"},
 		"a function":                     {"kafka", []func(*Env){function}, library, `^v1\.`},
 		"its own steps":                  {"kafka", []func(*Env){fault}, library, `^v1\.`},
-		"a function without a library":   {"pulsar", []func(*Env){function}, own, "^unversioned$"},
+		"a function without a library":   {"rocketmq", []func(*Env){function}, own, "^unversioned$"},
 		"a program":                      {"kafka", []func(*Env){program, fault}, "sleep", "^$"},
 		"a program, and then a function": {"kafka", []func(*Env){program, function}, library, `^v1\.`},
 		"a function, and then a program": {"kafka", []func(*Env){function, program}, library, `^v1\.`},

@@ -35,7 +35,7 @@ func TestOpenBugOfTheLibraryAcceptsNoLossInAUsersTest(t *testing.T) {
 		"a user's loss":        {"reader-queue", entry.Check, testenv.Loss, true, true, nil},
 		"a user's listed loss": {"reader-queue", entry.Check, testenv.Loss, true, false, []testenv.Combination{entry}},
 		"our own loss":         {"reader-queue", entry.Check, testenv.Loss, false, false, nil},
-		"a user's stall":       {"closed-while-reconnecting", "broker/no-producer", testenv.Stall, true, false, nil},
+		"a user's violation":   {"storage-fails", "retries/slow-down", testenv.Violation, true, false, nil},
 	} {
 		var untilEnd []string
 		d := testdouble.Run(t, func(d *testdouble.T) {

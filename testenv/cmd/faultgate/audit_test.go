@@ -110,7 +110,7 @@ func TestManualShowsRealOutputOfAudit(t *testing.T) {
 }
 
 func TestReportedBugsAreListedAndFailOnlyAStrictAudit(t *testing.T) {
-	auditedModule(t, "require github.com/IBM/sarama v1.61.1")
+	auditedModule(t, "require github.com/twmb/franz-go v1.22.5")
 	reported := 0
 	strict := auditClients(t, results.ExitFailed, "-strict")[0].Findings
 	for i, f := range auditClients(t, results.ExitOK)[0].Findings {
@@ -177,7 +177,7 @@ func TestAuditShowsAReportedBugOfKafka(t *testing.T) {
 }
 
 func TestAuditReportsHowFarItsDataCoversAClient(t *testing.T) {
-	const replaced = "github.com/IBM/sarama v1.62.0\nreplace github.com/IBM/sarama "
+	const replaced = "github.com/IBM/sarama v1.63.0\nreplace github.com/IBM/sarama "
 	for _, c := range []struct {
 		require  string
 		coverage audit.Coverage
@@ -188,7 +188,7 @@ func TestAuditReportsHowFarItsDataCoversAClient(t *testing.T) {
 		{replaced + "=> \"/my fork\"", audit.Replaced, 4, "'github.com/IBM/sarama=/my fork'"},
 		{replaced + "=> github.com/IBM/sarama v1.60.0", audit.Covered, 1, "pins v1.60.0"},
 		{replaced + "v1.0.0 => ./unused", audit.Covered, 0, "Passed: no blocking bugs. With -strict, "},
-		{"github.com/IBM/sarama v1.60.1-0.20260101000000-0123456789ab", audit.Covered, 0, "a commit"},
+		{"github.com/IBM/sarama v1.62.1-0.20270101000000-0123456789ab", audit.Covered, 0, "a commit"},
 		{"github.com/IBM/sarama v1.999.0", audit.Newer, 0, "this version is untested"},
 		{"github.com/Shopify/sarama v1.0.0", audit.Older, 4, "go get github.com/IBM/sarama@"},
 		{"github.com/confluentinc/confluent-kafka-go v1.0.0", audit.Older, 4, "change your imports"},
@@ -255,8 +255,9 @@ func TestAuditShowsTransactionalLossToUsersOfKafka4(t *testing.T) {
 
 func TestAuditIgnoresOnlyWhatIsNamed(t *testing.T) {
 	auditedModule(t, "require github.com/IBM/sarama v1.48.0\nrequire example.com/otelsarama v1.0.0 // indirect")
-	auditClients(t, results.ExitFailed, "-ignore", "kafkaclients/leaderless-refresh")
-	auditClients(t, results.ExitOK, "-ignore", "kafkaclients/leaderless-refresh,kafkaclients/stalled-idempotent-batch")
+	const two = "kafkaclients/leaderless-refresh,sarama/constructor-leaks-client"
+	auditClients(t, results.ExitFailed, "-ignore", two)
+	auditClients(t, results.ExitOK, "-ignore", two+",kafkaclients/stalled-idempotent-batch")
 	auditClients(t, results.ExitNothingRan, "-strict", "-ignore", "github.com/IBM/sarama")
 }
 

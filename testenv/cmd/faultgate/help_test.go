@@ -27,11 +27,12 @@ func TestEachCommandHasAGroupAndAnExample(t *testing.T) {
 	}
 }
 
-func TestHelpOpensWithFourStepsAndEndsWithTheMaintainersCommands(t *testing.T) {
+func TestHelpOpensWithTheTutorialAndEndsWithTheMaintainersCommands(t *testing.T) {
 	out, _ := says(t, results.ExitOK)
 	steps, commands, found := strings.Cut(out, "Usage:")
 	require.True(t, found)
-	assert.Len(t, regexp.MustCompile(`(?m)^  faultgate \w+`).FindAllString(steps, -1), 4)
+	first := []string{"  faultgate new", "  faultgate pin", "  faultgate run"}
+	assert.Equal(t, first, regexp.MustCompile(`(?m)^  faultgate \w+`).FindAllString(steps, -1))
 	assert.Regexp(t, `Maintain brokerfault:\n  judge .*\n\nFlags:`, commands)
 	assertFits(t, out)
 }

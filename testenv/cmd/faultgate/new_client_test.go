@@ -129,7 +129,7 @@ func TestNewWritesACaseOfAProgramInAnyLanguage(t *testing.T) {
 			out, _ := says(t, results.ExitOK, append([]string{"new", "-kind", "consumer", "-name", "no-loss"}, tt.flags...)...)
 			text, err := os.ReadFile(filepath.Join(dir, "brokertests", "noloss_test.go"))
 			require.NoError(t, err)
-			for _, want := range append(tt.want, `testenv.Program("billing")`, "env.RunProgram(") {
+			for _, want := range append(tt.want, "testenv.Begin(t, ", "env.RunProgram(") {
 				assert.Contains(t, string(text), want)
 			}
 			assert.NotContains(t, out+string(text), "BAD,FIXED")

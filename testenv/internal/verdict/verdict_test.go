@@ -56,7 +56,7 @@ func TestVerdictOfFailedChecks(t *testing.T) {
 		"an open bug that names no check":     {[]Failure{vague}, Result{}, client + "vague, known, red"},
 		"a new failure after an open bug":     {[]Failure{open, unknown, fixed}, Result{}, client + "new, red"},
 		"a consequence of an open bug":        {[]Failure{open, consequence}, Result{}, client + "open, known"},
-		"an open bug, then a broker exits":    {[]Failure{open}, exited, "environment, broker-exited, red"},
+		"an open bug, then a broker exits":    {[]Failure{open}, exited, "inconclusive, broker-exited, red"},
 		"a new failure, then a broker exits":  {[]Failure{unknown}, exited, client + "new, red"},
 		"an open bug, then a missing feature": {[]Failure{open}, NotRun(""), client + "open, known"},
 	} {
@@ -67,7 +67,7 @@ func TestVerdictOfFailedChecks(t *testing.T) {
 
 func TestVerdictWithoutFailedChecks(t *testing.T) {
 	always, flaky := []evidence.Combination{{Check: "c"}}, []evidence.Combination{{Check: "c", Sometimes: true}}
-	const proofless, beforeFault = "environment, bad-scenario, red", "environment, assertion, red"
+	const proofless, beforeFault = "inconclusive, bad-scenario, red", "inconclusive, assertion, red"
 	const asserted = "not recovered, assertion, unknown, red"
 	for name, c := range map[string]struct {
 		facts Facts
@@ -82,10 +82,10 @@ func TestVerdictWithoutFailedChecks(t *testing.T) {
 		"an assertion after the fault":   {Facts{Failed: true, Faults: 1}, asserted},
 		"NoFault and an early assertion": {Facts{Failed: true, NoFault: true}, beforeFault},
 		"NoFault and a later assertion":  {Facts{Failed: true, NoFault: true, Waited: true}, asserted},
-		"an assertion on a full disk":    {Facts{Failed: true, Faults: 1, FullDisk: errors.New("full")}, "environment, disk-full, red"},
+		"an assertion on a full disk":    {Facts{Failed: true, Faults: 1, FullDisk: errors.New("full")}, "inconclusive, disk-full, red"},
 		"a skip":                         {Facts{Skipped: true}, "not run, skipped"},
 		"an early end": {
-			Facts{Failed: true, Ending: Environment(evidence.OutOfTime, "")}, "environment, out-of-time, red",
+			Facts{Failed: true, Ending: Environment(evidence.OutOfTime, "")}, "inconclusive, out-of-time, red",
 		},
 		"a tested bug that does not show": {
 			Facts{Faults: 1, Waited: true, Tested: always, Inferred: flaky}, "recovered, known-bad-holds, red",

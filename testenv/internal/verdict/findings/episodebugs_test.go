@@ -14,27 +14,23 @@ func TestBugExplainsOnlyItsOwnFailures(t *testing.T) {
 		confluent = "github.com/confluentinc/confluent-kafka-go/v2"
 
 		lost     = "records violate topic/no-loss: "
-		panics   = "SendAsync panics at producer_partition.go:1385: "
-		leak     = "a goroutine of internal.(*connection).run outlives Close: "
+		hangs    = "Send does not return: "
+		leak     = "a goroutine of pulsar.(*partitionProducer).runEventsLoop outlives Close: "
 		stalled  = "Transact does not return from kgo.(*Client).ProduceSync: transactions_"
 		rejected = "_start.produce.not-leader-or-follower.x1_0ms.send.a.x8"
 	)
 	for _, c := range []struct{ module, release, check, failure, finding string }{
-		{pulsar, "v0.21.0", "topic/no-loss", lost + "producer_unbatched=true_0ms.send.b.x2_0ms.stream.a.x2", "overtaken-sequence"},
-		{pulsar, "v0.21.0", "topic/no-loss", lost + "producer_unbatched=true_0ms.send.a.x2_1ms.send.a.x2", ""},
-		{pulsar, "v0.21.0", "topic/no-loss", lost + "producer_unbatched=true_0ms.send.response-lost.x1_0ms.send.a.x2", ""},
-		{pulsar, "v0.21.0", "topic/no-loss", lost + "producer_0ms.send.a.x2_0ms.send.b.x2", ""},
+		{pulsar, "v0.22.0", "calls/complete", hangs + "producer_buffer=1_chunks=true_0ms.send-large.a.x1", "chunks-exceed-queue"},
+		{pulsar, "v0.22.0", "calls/complete", hangs + "producer_chunks=true_0ms.send-large.a.x1", ""},
+		{pulsar, "v0.22.0", "calls/complete", hangs + "producer_buffer=1_chunks=true_0ms.send.a.x1", ""},
+		{pulsar, "v0.22.0", "calls/complete", "Close does not return: producer_buffer=1_chunks=true_0ms.send-large.a.x1", ""},
 
-		{pulsar, "v0.11.1", "calls/no-panic", panics + "producer_1ms.send.a.x1_1ms.close", "send-during-close-panics"},
-		{pulsar, "v0.22.0", "calls/no-panic", panics + "producer_1ms.send.a.x1_1ms.close", "send-during-close-panics"},
-		{pulsar, "v0.11.0", "calls/no-panic", panics + "producer_1ms.send.a.x1_1ms.close", ""},
-		{pulsar, "unversioned", "calls/no-panic", panics + "producer_1ms.send.a.x1_1ms.close", ""},
-		{pulsar, "v0.21.0", "calls/no-panic", panics + "producer_1ms.send.a.x1", ""},
-		{pulsar, "v0.21.0", "calls/no-panic", "SendAsync panics at bus.go:12: producer_1ms.send.a.x1_1ms.close", ""},
-
-		// A wrapper that never closes its client has a bug of its own.
-		{pulsar, "v0.21.0", "goroutines/released", leak + "producer_start.warm-up_0ms.send.a.x1", ""},
-		{pulsar, "v0.21.0", "goroutines/released", leak + "producer_0ms.connections.reset", "connection-outlives-close"},
+		{pulsar, "v0.17.0", "goroutines/released", leak + "producer_0ms.producer.topic-not-found.x2", "self-close-leak"},
+		{pulsar, "v0.23.0", "goroutines/released", leak + "producer_0ms.producer.topic-not-found.x2", "self-close-leak"},
+		{pulsar, "v0.16.0", "goroutines/released", leak + "producer_0ms.producer.topic-not-found.x2", ""},
+		{pulsar, "unversioned", "goroutines/released", leak + "producer_0ms.producer.topic-not-found.x2", ""},
+		// A wrapper that never closes its producer has a bug of its own.
+		{pulsar, "v0.22.0", "goroutines/released", leak + "producer_start.warm-up_0ms.send.a.x1", ""},
 
 		{franz, "v1.22.5", "calls/complete", stalled + "start.metadata.former-address.x3", "coordinator-address"},
 		{franz, "v1.22.5", "calls/complete", stalled + "0ms.produce.response-lost.x1", ""},

@@ -66,11 +66,11 @@ func TestSummaryHasTheCommandThatAcceptsEachBlockWithANeed(t *testing.T) {
 				versions = strings.ToLower(versions)
 			}
 			var needs []string
-			for _, m := range ignoreFlag.FindAllStringSubmatch(audited(t, versions, Policy{}).needsCommand(View{}), -1) {
+			for _, m := range ignoreFlag.FindAllStringSubmatch(auditedIn(db, versions, Policy{}).needsCommand(View{}), -1) {
 				needs = append(needs, strings.Split(m[1], ",")...)
 			}
 			assert.Equal(t, seq.Distinct(needs), needs, versions)
-			for _, f := range audited(t, versions, Policy{Ignore: needs}).results()[0].Findings {
+			for _, f := range auditedIn(db, versions, Policy{Ignore: needs}).results()[0].Findings {
 				hasPlainNeed := slices.ContainsFunc(f.source.Needs, func(need string) bool { return !strings.Contains(need, "(") })
 				assert.False(t, f.Blocking && hasPlainNeed, "%s: %s", versions, f.ID)
 			}

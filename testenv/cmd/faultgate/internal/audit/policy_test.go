@@ -14,12 +14,16 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/findings"
 )
 
-// audited audits the embedded data for versions such as "sarama=v1.45.1 kafka=3.9.2". A client's version may also be
+// audited audits the data of loadFrozen for versions such as "sarama=v1.45.1 kafka=3.9.2". A client's version may also be
 // "fork-of-VERSION" or "unresolved", and a name without data stands for itself.
 func audited(t *testing.T, versions string, policy Policy) *Report {
 	t.Helper()
-	db, err := findings.Load()
+	db, err := loadFrozen()
 	require.NoError(t, err)
+	return auditedIn(db, versions, policy)
+}
+
+func auditedIn(db findings.Database, versions string, policy Policy) *Report {
 	var dependencies []Dependency
 	brokers := map[string]string{}
 	for field := range strings.FieldsSeq(versions) {
@@ -106,13 +110,13 @@ func TestEachOfferedReleaseFixesSomethingAndPasses(t *testing.T) {
 		codes := map[string]int{}
 		exitCode := func(version string) int {
 			if _, known := codes[version]; !known {
-				codes[version] = audited(t, name+"="+version, Policy{}).ExitCode
+				codes[version] = auditedIn(db, name+"="+version, Policy{}).ExitCode
 			}
 			return codes[version]
 		}
 		assert.Equal(t, results.ExitOK, exitCode(p.Recommended), name)
 		for _, version := range versions {
-			r := audited(t, name+"="+version, Policy{})
+			r := auditedIn(db, name+"="+version, Policy{})
 			c := r.results()[0]
 			for _, u := range []*Upgrade{c.Upgrade, c.SaferUpgrade, c.LineUpgrade} {
 				if u != nil {

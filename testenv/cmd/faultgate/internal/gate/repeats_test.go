@@ -152,7 +152,7 @@ func TestHeadThatNoLongerCrashesIsWorseOnlyIfItHarmsData(t *testing.T) {
 		{"xxx", "lll", Regressed},
 		{"x..", "sss", Regressed},
 		{"ppp", "sss", Regressed},
-		{"AAA", "sss", Environment},
+		{"AAA", "sss", inconclusive},
 	} {
 		c, _ := settle(test.base, test.head)
 		require.Equal(t, test.want, c.Changes[0].Label(), test)
