@@ -1,6 +1,7 @@
 package numbered
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -208,7 +209,8 @@ func (l *resultList) leavesGap(r *results, found []*result) bool {
 
 // showsOrder reports whether the list can be taken to have the order in which the results were stored. For that, the messages
 // of each partition and key must be listed in the order in which the reads have found them. The order of a map or of a random ID
-// differs from that, because it puts new results before earlier ones.
+// differs from that, because it puts new results before earlier ones. Nor does a list count that follows the messages' numbers
+// where the topic does not, because a query has then sorted it.
 func (l *resultList) showsOrder(r *results, topic *check.Topic) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -216,21 +218,30 @@ func (l *resultList) showsOrder(r *results, topic *check.Topic) bool {
 		partition int
 		key       string
 	}
-	found := topic.Select(func(_ *check.View, p check.Placed) bool { return len(p.Deliveries) > 0 })
-	slices.SortFunc(found, func(a, b check.Placed) int { return a.Deliveries[0].At - b.Deliveries[0].At })
-	positions := map[lane]int{}
-	for _, p := range found {
-		known := l.byNumber[r.numberOf(p.ID)]
-		if known == nil || known.listed == 0 {
-			continue
+	resultOf := func(p check.Placed) *result { return l.byNumber[r.numberOf(p.ID)] }
+	found := topic.Select(func(_ *check.View, p check.Placed) bool {
+		return len(p.Deliveries) > 0 && resultOf(p) != nil && resultOf(p).listed > 0
+	})
+	// follows reports whether the list has each lane in the present order of found.
+	follows := func() bool {
+		positions := map[lane]int{}
+		for _, p := range found {
+			of, position := lane{p.Partition, p.Texts().OrderKey}, resultOf(p).position
+			if position < positions[of] {
+				return false
+			}
+			positions[of] = position
 		}
-		of := lane{p.Partition, p.Texts().OrderKey}
-		if known.position < positions[of] {
+		return true
+	}
+	if !follows() {
+		slices.SortFunc(found, func(a, b check.Placed) int { return cmp.Compare(a.ID, b.ID) })
+		if follows() {
 			return false
 		}
-		positions[of] = known.position
 	}
-	return true
+	slices.SortFunc(found, func(a, b check.Placed) int { return a.Deliveries[0].At - b.Deliveries[0].At })
+	return follows()
 }
 
 // countGone returns how many of the unhandled messages had a result that is gone.

@@ -167,7 +167,25 @@ func TestOrderOfResultsIsJudgedAsFarAsTheListShowsIt(t *testing.T) {
 		c.env.Inject(ownFault())
 		c.orders.RequireHandled(4 * short)
 	}
+	// overtakes stores a message before one with a lower number, as two concurrent senders can.
+	overtakes := func(c compactedCase, _ *table) {
+		write := func(value []byte) error { return c.write(value, value) }
+		require.NoError(c.t, c.orders.Send(func(first []byte) error { return errors.Join(c.orders.Send(write), write(first)) }))
+	}
+	swapsFirst := func(_ compactedCase, d *table, value string) {
+		d.insert(value)
+		if placeOf(value) == 1 {
+			d.change(func() { d.rows[0], d.rows[1] = d.rows[1], d.rows[0] })
+		}
+		if placeOf(value) == victim { // The list is then not sorted by number either.
+			d.change(func() { slices.Reverse(d.rows[len(d.rows)-2:]) })
+		}
+	}
 	cases := map[string]scriptedCase{
+		"stored out of turn":                   {steps: storing{prepare: overtakes}.run},
+		"stored out of turn, sorted by number": {omits: unordered, steps: storing{prepare: overtakes, arrange: sortByNumber}.run},
+		"stored out of turn, and swapped":      {fails: "out of order: #1 ", steps: storing{prepare: overtakes, store: swapsFirst}.run},
+
 		"a swap between two reads":    {fails: swapped, steps: storing{store: swapsVictim(0)}.run},
 		"a swap that is allowed":      {spec: numbered.Spec{AnyOrder: true}, steps: storing{store: swapsVictim(0), arrange: shuffle}.run},
 		"a swap, sorted by number":    {fails: swapped, steps: storing{store: swapsVictim(moment), arrange: sortByNumber}.run},

@@ -1,7 +1,6 @@
 package audit
 
 import (
-	"cmp"
 	_ "embed"
 	"encoding/json"
 	"errors"
@@ -28,7 +27,12 @@ var loadFrozen = sync.OnceValues(func() (findings.Database, error) {
 	frozen, errFrozen := findings.Parse(frozenReproduced, frozenReported, cases)
 	current, errCurrent := findings.Load()
 	replaced := func(p *findings.Product) *findings.Product {
-		return cmp.Or(seq.Find(frozen, func(other *findings.Product) bool { return other.Name == p.Name }), p)
+		fixed := seq.Find(frozen, func(other *findings.Product) bool { return other.Name == p.Name })
+		if fixed == nil {
+			return p
+		}
+		fixed.Lacks = p.Lacks // These refer to the brokers' bugs, which the copy does not have.
+		return fixed
 	}
 	return seq.Map(current, replaced), errors.Join(errCases, errFrozen, errCurrent)
 })

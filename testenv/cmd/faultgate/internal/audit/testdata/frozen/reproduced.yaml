@@ -5,12 +5,6 @@
   compiles: ">=v1.26.1"
   broker: Kafka
   recommended: v1.62.0
-  lacks:
-    - {need: KIP-848 groups}
-    - {need: share groups}
-    - {need: share groups or streams groups}
-    - {need: transactions, before: v1.37.0}
-    - {need: stable offset fetches, before: v1.60.0}
   shared_reports:
     - https://github.com/IBM/sarama/pull/3101 # the issue of a case that shows two bugs
   findings:
@@ -328,8 +322,6 @@
   compiles: ">=v0.11.0"
   broker: Pulsar
   recommended: v0.21.0
-  lacks:
-    - {need: "`ProducerAccessModeWaitForExclusive`", before: v0.10.0}
   shared_reports:
     - https://github.com/apache/pulsar-client-go/pull/1490
     - https://github.com/apache/pulsar-client-go/pull/1499
