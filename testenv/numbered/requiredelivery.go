@@ -14,6 +14,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/waits"
+	"github.com/brokerfault/brokerfault/testenv/internal/fault/aim"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/report"
@@ -34,6 +35,7 @@ type SendFunc = func(ctx context.Context, value []byte) error
 //
 //   - The broker accepts connections and closes them, once while the producer is busy and once while it is idle.
 //   - Kafka rejects one request as too large, so that even a producer with endless retries has an error to report.
+//   - The network is cut until the producer gives up its sends, or for 15 s.
 //   - The response to a message is lost, after the broker has stored that message.
 //   - The network is slow, and 1,500 concurrent sends fill the producer's buffer. Lower the buffer's limit if it takes more.
 //   - The broker is restarted, unless the case is [testenv.Case.Concurrent] or the broker is attached.
@@ -69,6 +71,7 @@ func (t *Topic) RequireDelivery(open func() (send SendFunc, producer io.Closer, 
 	if rejection, canReject := d.backend.Rejection(); canReject && !d.spec.OnlyQueues {
 		d.survive("a rejected request", once, rejection)
 	}
+	d.step("a long outage", d.outlastRetries)
 	if keepsConnections {
 		d.survive("a lost response", once, d.lostResponse())
 	}
@@ -94,6 +97,8 @@ type deliveryTest struct {
 	client  *testenv.BusyClient
 	// send sends a new message with the producer under test, and never with its witness.
 	send testenv.Probe
+	// returned counts the sends that have ended.
+	returned atomic.Int64
 	// hasSeenError says that a send has returned an error.
 	hasSeenError atomic.Bool
 	// survived names the faults so far.
@@ -111,6 +116,7 @@ func (d *deliveryTest) start(open func() (SendFunc, io.Closer, error)) {
 		}
 		call := func(ctx context.Context) error {
 			err := d.Send(func(value []byte) error { return send(ctx, value) })
+			d.returned.Add(1)
 			if err != nil {
 				d.hasSeenError.Store(true)
 			}
@@ -218,6 +224,18 @@ func (d *deliveryTest) lostResponse() testenv.Fault {
 		return err
 	})
 	return f
+}
+
+// outlastRetries cuts the network until a send has ended without a response, because a producer may hide only that error.
+func (d *deliveryTest) outlastRetries() {
+	d.owners.Test.Helper()
+	injected := d.env.Inject(d.cluster.Cut())
+	before := d.returned.Load()
+	const sends = 2 // The first one may have got its response before the cut.
+	d.await(goal{budget: d.scaled(waits.Outage)})
+	d.await(goal{budget: d.scaled(aim.OutlastService - waits.Outage), holds: func() bool { return d.returned.Load() >= before+sends }})
+	injected.Heal()
+	d.client.Recovers(time.Duration(waits.Resend))
 }
 
 // absorbBurst makes many sends concurrently while the network is slow.

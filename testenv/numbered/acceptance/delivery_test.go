@@ -77,6 +77,8 @@ func queuing(produce func(*kgo.Client, context.Context, *kgo.Record, func(*kgo.R
 }
 
 var (
+	// givesUpLate are the options of a producer whose retries outlast a short outage.
+	givesUpLate = []kgo.Opt{kgo.DisableIdempotentWrite(), kgo.RecordDeliveryTimeout(10 * time.Second)}
 	// latchesItsError never sends again after one error.
 	latchesItsError = sender{wrap: func(_ *kgo.Client, send numbered.SendFunc) numbered.SendFunc {
 		var latched atomic.Pointer[error]
@@ -158,7 +160,8 @@ func (tt deliveryCase) run(t *testing.T) {
 
 func TestRequireDeliveryPassesCorrectProducers(t *testing.T) {
 	t.Parallel()
-	const all = "closed connections; a rejected request; a lost response; latency with a burst of sends; silent connections"
+	const all = "closed connections; a rejected request; a long outage; a lost response; " +
+		"latency with a burst of sends; silent connections"
 	for name, tt := range map[string]deliveryCase{
 		"default settings":    {says: "was lost in " + all},
 		"several partitions":  {spec: numbered.Spec{Partitions: 3}, says: all},
@@ -166,6 +169,7 @@ func TestRequireDeliveryPassesCorrectProducers(t *testing.T) {
 		"no idempotence":      {sender: sender{options: []kgo.Opt{kgo.DisableIdempotentWrite()}}, says: all},
 		"it retries an error": {sender: onError(func(_ error, retry func() error) error { return retry() }), omits: "no send has failed"},
 		"it only queues":      {sender: queuing((*kgo.Client).Produce), spec: numbered.Spec{OnlyQueues: true}},
+		"it gives up late":    {sender: sender{options: givesUpLate}, says: all},
 		"it is slow":          {sender: sendsOneAtATime, says: all},
 		"it rejects a burst":  {sender: rejectsWhileFull, warns: "producer/absorbs-burst"},
 		"it connects for each send": {
@@ -191,6 +195,9 @@ func TestRequireDeliveryFindsEachBugAtItsFault(t *testing.T) {
 		"it swallows the errors of connections": {
 			sender: onError(swallowTransient, kgo.DisableIdempotentWrite(), kgo.RecordRetries(0), kgo.RecordDeliveryTimeout(time.Second)),
 			fails:  loss, after: "accepts connections and closes them", says: "#",
+		},
+		"it swallows the error that ends its retries": {
+			sender: onError(swallowTransient, givesUpLate...), fails: loss, after: "are cut", says: "#",
 		},
 		"it drops messages while its buffer is full": {
 			sender: queuing((*kgo.Client).TryProduce), spec: numbered.Spec{OnlyQueues: true}, fails: loss, after: "of latency", says: "#",
