@@ -79,7 +79,7 @@ func useTLS(t *testing.T, config *tls.Config) {
 }
 
 // The name server leaves a dead broker out of its routes, so the consumer never dials it.
-func TestConsumerThatStartsDuringAnOutageHasMetIt(t *testing.T) {
+func TestRocketMQConsumerThatStartsDuringAnOutageHasMetIt(t *testing.T) {
 	tier.Harness(t)
 	t.Parallel()
 	got := casetest.Run(t, consumer.NewPushConsumer, func(env *testenv.Env) {
