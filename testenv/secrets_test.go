@@ -22,8 +22,10 @@ func outputOf(t *testing.T, steps func(*testenv.Env)) (output string) {
 	dir := t.TempDir()
 	t.Setenv("TMPDIR", dir)
 	t.Setenv("BROKERFAULT_KEEP", "1")
+	artifacts := filepath.Join(dir, "brokerfault-evidence-artifacts") // With go test -artifacts, the files are kept here.
+	require.NoError(t, os.Mkdir(artifacts, 0o700))
 	d := testdouble.Run(t, func(d *testdouble.T) {
-		d.Artifacts = dir
+		d.Artifacts = artifacts
 		steps(testenv.Incident(d, "", testenv.Program("billing"), testenv.Case{NoFault: true}))
 	})
 	output = d.Text()

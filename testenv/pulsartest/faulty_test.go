@@ -66,7 +66,7 @@ func TestSharedClaimsBlameExactlyTheFaultyClients(t *testing.T) {
 		},
 		{
 			Claim: "consumer-replaced", Name: "unsubscribes", Client: client{Consume: consumeAndUnsubscribe},
-			Fails: ids("consumer/no-rewind goroutines/released"),
+			Fails: ids("consumer/no-rewind"),
 		},
 		{
 			Claim: "start-during-outage", Name: "drops-client", Client: client{Produce: produceDroppingFirstClient(t)},
