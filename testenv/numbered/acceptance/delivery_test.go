@@ -196,7 +196,7 @@ func TestRequireDeliveryFindsEachBugAtItsFault(t *testing.T) {
 			sender: onError(swallowTransient, kgo.DisableIdempotentWrite(), kgo.RecordRetries(0), kgo.RecordDeliveryTimeout(time.Second)),
 			fails:  loss, after: "accepts connections and closes them", says: "#",
 		},
-		"it swallows the error that ends its retries": {
+		"it hides the error that ends its retries": {
 			sender: onError(swallowTransient, givesUpLate...), fails: loss, after: "are cut", says: "#",
 		},
 		"it drops messages while its buffer is full": {
