@@ -15,6 +15,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/lease"
+	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/dial"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/link/linktest"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
@@ -134,6 +135,23 @@ func TestLinkFaultThatWasNotAppliedDoesNotBite(t *testing.T) {
 			})
 			d.RequireVerdict(t, "environment")
 			require.Contains(t, d.Attrs()["reason"], "did not take effect")
+		})
+	}
+}
+
+// The budget may end in the middle of any handshake, which the silent link stands for.
+func TestProofOfALinkFaultEndsWithItsBudget(t *testing.T) {
+	for name, fault := range linkFaults {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			var result poll.Result
+			scenario(t, func(tb testing.TB) {
+				b := echoBroker(t, withoutClient(tb, Case{}), "one")
+				b.nodes.Links()["one/client"].Drop(link.Up)
+				result, _ = poll.Until(t.Context(), poll.Options{Budget: short, Grace: dial.Limit - time.Second}, fault(b).Bites)
+			})
+			require.Positive(t, result.Probes)
+			require.False(t, result.Hung)
 		})
 	}
 }

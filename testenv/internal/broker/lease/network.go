@@ -57,8 +57,11 @@ func (s *Selection) AcceptAndClose() fault.Steps {
 				return err
 			}
 			defer conn.Close()
-			if at.Handshake(conn) == nil {
+			switch err := at.Handshake(conn); {
+			case err == nil:
 				return fmt.Errorf("%s still responds on new connections", at.Name)
+			case timedOut(err):
+				return fault.Found("%s is silent, and has not closed the connection: %w", at.Name, err)
 			}
 			return WasClosed(conn)
 		},
