@@ -143,6 +143,7 @@ func startPulsarCase(tb testing.TB, spec numbered.Spec) (*testenv.Env, *numbered
 
 func startRocketMQCase(tb testing.TB, spec numbered.Spec) (*testenv.Env, *numbered.Topic, testenv.Fault) {
 	env := testenv.Incident(tb, "", rmq.NewSimpleConsumer)
+	env.MaySkip("consumer/commits") // The backlog has more deliveries than the links follow.
 	broker := env.StartRocketMQ(testenv.RocketMQSpec{})
 	orders := numbered.NewTopic(env, broker, spec)
 	consumer, err := rmq.NewSimpleConsumer(
