@@ -194,17 +194,22 @@ func TestRunAtARevisionTestsItsCodeAndItsClientWithTodaysCases(t *testing.T) {
 	}
 }
 
-func TestClientOfAnIncidentIsFoundInTheSource(t *testing.T) {
-	wraps(t, "", "example.com/pulsarcases/wrapper", "")
-	require.NoError(t, os.Mkdir("testenv", 0o755))
-	require.NoError(t, os.WriteFile("testenv/incident.go", []byte("package testenv\n\nfunc Incident(any) {}\n"), 0o600))
-	require.NoError(t, os.WriteFile("x_test.go", []byte(strings.Join([]string{
-		`package cases`, `import ("testing"; "example.com/pulsarcases/testenv"; "example.com/pulsarcases/wrapper")`,
-		`func TestCase(*testing.T) { testenv.Incident(wrapper.Version) }`,
-	}, "\n")), 0o600))
-	s := &suite.Suite{Packages: []string{"./..."}}
-	_, noModule := s.Module().GoMod(t.Context(), "")
-	require.NoError(t, noModule)
-	clients, _ := s.ClientsInSource(t.Context())
-	assert.Equal(t, []string{driverModule}, clients)
+func TestClientOfACaseThatDoesNotNameItsModuleIsFoundInTheSource(t *testing.T) {
+	for _, begin := range []string{"Begin", "Incident"} {
+		t.Run(begin, func(t *testing.T) {
+			wraps(t, "", "example.com/pulsarcases/wrapper", "")
+			writeFiles(t, map[string]string{
+				"testenv/begin.go": "package testenv\n\nfunc " + begin + "(any) {}\n",
+				"x_test.go": strings.Join([]string{
+					`package cases`, `import ("testing"; "example.com/pulsarcases/testenv"; "example.com/pulsarcases/wrapper")`,
+					`func TestCase(*testing.T) { testenv.` + begin + `(wrapper.Version) }`,
+				}, "\n"),
+			})
+			s := &suite.Suite{Packages: []string{"./..."}}
+			_, noModule := s.Module().GoMod(t.Context(), "")
+			require.NoError(t, noModule)
+			clients, _ := s.ClientsInSource(t.Context())
+			assert.Equal(t, []string{driverModule}, clients)
+		})
+	}
 }

@@ -37,7 +37,7 @@ type source struct {
 	declared map[string]declarations
 	// imported are the packages that the tests are built from, by import path.
 	imported map[string]gobuild.Package
-	// incidents are the imports of the test packages that call testenv.Incident, which names its client by a function.
+	// incidents are the imports of the test packages whose cases derive their client (see [derivesCase]).
 	incidents []string
 	// built maps the packages that depend on testenv to their names.
 	built map[string]string
@@ -110,7 +110,7 @@ func (s Suite) read(ctx context.Context, search Search, flags ...string) (*sourc
 			if isTestFile(file) {
 				src.testFiles[p.ForTest] = append(src.testFiles[p.ForTest], filepath.Join(p.Dir, file))
 			}
-			if bytes.Contains(text, []byte("Incident(")) {
+			if derivesCase(text) {
 				src.incidents = append(src.incidents, p.Imports...)
 			}
 			if bytes.Contains(text, []byte(".Attr(")) {
@@ -154,9 +154,15 @@ func (s Suite) read(ctx context.Context, search Search, flags ...string) (*sourc
 	return src, nil
 }
 
-// derivesName reports whether a file may have an incident whose name, derived from its package name, contains named.
+// derivesCase reports whether a file may call testenv.Begin or testenv.Incident. The source then has neither the name of the
+// case nor the module of its client.
+func derivesCase(file []byte) bool {
+	return bytes.Contains(file, []byte("Begin(")) || bytes.Contains(file, []byte("Incident("))
+}
+
+// derivesName reports whether a file may have a case whose name, derived from its package name, contains named.
 func derivesName(file []byte, pkg, named string) bool {
-	return bytes.Contains(file, []byte("Incident(")) && strings.Contains(built.PackageName(pkg)+"/", named)
+	return derivesCase(file) && strings.Contains(built.PackageName(pkg)+"/", named)
 }
 
 // isConformanceSuite reports whether a package is one of brokerfault's own, which name the cases of their callers.

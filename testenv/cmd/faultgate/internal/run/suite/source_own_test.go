@@ -25,3 +25,14 @@ func TestNameOfAPackageSelectsOnlyItInBrokerfaultsOwnModule(t *testing.T) {
 		assert.Contains(t, src.packages, module+"/kafkaone")
 	}
 }
+
+func TestNameOfACaseMayComeFromItsPackage(t *testing.T) {
+	for call, want := range map[string]bool{
+		"testenv.Begin(t)":                       true,
+		`testenv.Incident(t, "", kgo.NewClient)`: true,
+		"testenv.New(t, c)":                      false,
+	} {
+		assert.Equal(t, want, derivesName([]byte(call), "example.com/orders", "orders/"), call)
+		assert.False(t, derivesName([]byte(call), "example.com/billing", "orders/"), call)
+	}
+}
