@@ -30,8 +30,11 @@ func TestOwnGateBlocksTheUpgradeThatTheAuditWarnsOf(t *testing.T) {
 	}
 	require.NoError(t, exec.CommandContext(t.Context(), "go", "mod", "tidy").Run())
 
-	out, _ := says(t, results.ExitOK, "audit")
-	require.Regexp(t, `will block this upgrade.*\n +-ignore `+bug, out)
+	out, _ := says(t, results.ExitFailed, "audit")
+	require.NotContains(t, out, bug)
+	writeFiles(t, map[string]string{"head/go.mod": filesOf(t, ".")["new.mod"]})
+	out, _ = says(t, results.ExitFailed, "audit", "head")
+	require.Contains(t, out, "("+bug+")")
 
 	compare := []string{"compare", "-own", "-base", "go.mod", "-head", "new.mod"}
 	out, _ = says(t, results.ExitFailed, append(compare, "-markdown", "out.md", "-html", "out.html", "-junit", "out.xml")...)

@@ -18,6 +18,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/report/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/run/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/pins"
 )
 
 // The tests require a newer client than the service has, as testenv does.
@@ -209,7 +210,8 @@ func TestForkThatStaysIsAllowed(t *testing.T) {
 
 // If the source did not name a client, its upgrade would be allowed without a run.
 func TestSourceNamesTheClientsOfAllCases(t *testing.T) {
-	clients := builtinCases(t).Clients()
+	// The client of a case that begins with testenv.Begin is listed as its own package, which has no upgrades.
+	clients := slices.DeleteFunc(builtinCases(t).Clients(), pins.IsBrokerfault)
 	s := suite.Suite{Dir: root, Packages: []string{"./..."}}
 	inSource, parts := s.ClientsInSource(t.Context())
 	require.Equal(t, clients, inSource)
@@ -219,8 +221,8 @@ func TestSourceNamesTheClientsOfAllCases(t *testing.T) {
 // For each client, only the packages named after its broker are built.
 func TestCasesOfALibraryAreInPackagesNamedAfterItsBroker(t *testing.T) {
 	for _, e := range builtinCases(t) {
-		if e.Client != "" {
-			lib, known := library.Of(e.Client)
+		for _, client := range slices.DeleteFunc(results.Catalogue{e}.Clients(), pins.IsBrokerfault) {
+			lib, known := library.Of(client)
 			require.True(t, known, e.Case)
 			require.Regexp(t, "^"+lib.Broker, path.Base(e.Package), e.Case)
 		}

@@ -65,7 +65,7 @@ func TestNewTakesTheClientOfTheService(t *testing.T) {
 	tier.Harness(t)
 	enterService(t, requirePulsar, map[string]string{"tests/go.mod": testsGoMod})
 	assert.Contains(t, newCase(t, "one", "-kind", "broker"), "env.StartPulsar(")
-	assert.Contains(t, newCase(t, "two", "-kind", "consumer"), "pulsar.NewClient")
+	assert.Contains(t, newCase(t, "two", "-kind", "consumer"), "-client github.com/apache/pulsar-client-go=BAD,FIXED")
 
 	enterService(t, requireSarama+"\n"+requireKafkaGo, map[string]string{"tests/go.mod": testsGoMod})
 	assert.Contains(t, newCase(t, "one", "-kind", "broker"), "env.StartKafka(")

@@ -33,6 +33,7 @@ var filledIn = strings.NewReplacer(
 	send := func(ctx context.Context, value []byte) error { return client.ProduceSync(ctx, kgo.SliceRecord(value)).FirstErr() }
 	return send, testenv.Closer(client.Close), err`,
 	`"io"`, `"context"; "io"`,
+	`"testing"`, `"testing"; "github.com/twmb/franz-go/pkg/kgo"`,
 )
 
 // team is the source of a consumer's case and of a producer's, by the kind of their skeletons.
