@@ -222,10 +222,10 @@ func (l *resultList) showsOrder(r *results, topic *check.Topic) bool {
 	found := topic.Select(func(_ *check.View, p check.Placed) bool {
 		return len(p.Deliveries) > 0 && resultOf(p) != nil && resultOf(p).listed > 0
 	})
-	// follows reports whether the list has each lane in the present order of found.
-	follows := func() bool {
+	// follows reports whether the list has each lane in the order of some messages.
+	follows := func(messages []check.Placed) bool {
 		positions := map[lane]int{}
-		for _, p := range found {
+		for _, p := range messages {
 			of, position := lane{p.Partition, p.Texts().OrderKey}, resultOf(p).position
 			if position < positions[of] {
 				return false
@@ -234,14 +234,14 @@ func (l *resultList) showsOrder(r *results, topic *check.Topic) bool {
 		}
 		return true
 	}
-	if !follows() {
+	if !follows(found) {
 		slices.SortFunc(found, func(a, b check.Placed) int { return cmp.Compare(a.ID, b.ID) })
-		if follows() {
+		if follows(found) {
 			return false
 		}
 	}
 	slices.SortFunc(found, func(a, b check.Placed) int { return a.Deliveries[0].At - b.Deliveries[0].At })
-	return follows()
+	return follows(found)
 }
 
 // countGone returns how many of the unhandled messages had a result that is gone.

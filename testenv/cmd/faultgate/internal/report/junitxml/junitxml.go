@@ -17,6 +17,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/report/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/report/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
 
 // Write writes the report.
@@ -147,7 +148,8 @@ func beside(failures, environment []results.Failure) junit.Testsuite {
 		s.AddTestcase(named(f.Package, f.Test, junit.Testcase{Failure: &junit.Result{Message: "the test failed", Data: legal(f.Output)}}))
 	}
 	for _, f := range environment {
-		s.AddTestcase(named(f.Package, f.Test, junit.Testcase{Error: &junit.Result{Message: "inconclusive", Data: legal(f.Output)}}))
+		result := &junit.Result{Message: evidence.Inconclusive, Data: legal(f.Output)}
+		s.AddTestcase(named(f.Package, f.Test, junit.Testcase{Error: result}))
 	}
 	return s
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
 
-// AddMissingTests adds a cell as inconclusive for each listed test that has fewer than runs results, so that
+// AddMissingTests adds an inconclusive cell for each listed test that has fewer than runs results, so that
 // a report never silently omits a test that was selected.
 //
 // brokerChosen means that the run named a broker version. A test that was listed with one subtest for each version then
@@ -80,7 +80,7 @@ func (r *Report) missingCells(e Entry, counts map[string]int, runs int) (cells [
 	return cells
 }
 
-// AddMissingTrials adds a cell as inconclusive for each trial that was selected by name and has no result.
+// AddMissingTrials adds an inconclusive cell for each trial that was selected by name and has no result.
 func (r *Report) AddMissingTrials(listed Catalogue, selectors []string) {
 	for _, e := range listed.Sweeps() {
 		for _, trial := range selectors {
