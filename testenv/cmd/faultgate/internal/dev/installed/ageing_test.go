@@ -39,7 +39,7 @@ func TestOpens(t *testing.T) {
 	nothing := func(context.Context) error { return nil }
 	env.Inject(testenv.Fault{Name: "nothing happens", Apply: nothing, Bites: nothing, Met: nothing}).Heal()
 	env.Recovers("the service opens its client", time.Minute, func(context.Context) error {
-		_, stop, err := service.Open([]string{"127.0.0.1:1"})
+		_, stop, err := service.Open([]string{"127.0.0.1:1"}, "orders")
 		if err == nil {
 			stop()
 		}
