@@ -241,7 +241,9 @@ var expectations = []expectation{
 		name: "output without the broker", claim: "outage", in: endpointURL, out: "file:{dir}/out",
 		mistake: "not through the broker of the test",
 	},
-	{name: "gaps", claim: "outage", flags: []string{"-sevens=drop"}, mistake: "or use -filters", adjust: func(s *Service) { s.Recovery = 5 * time.Second }},
+	// Its first output takes longer than half of its recovery.
+	{name: "gaps", claim: "outage", flags: []string{"-sevens=drop", "-warm-up=4s"}, mistake: "or use -filters",
+		adjust: func(s *Service) { s.Recovery = 5 * time.Second }},
 	{name: "other topic", claim: "outage", flags: []string{"-in=invoices"}, mistake: `the service uses the topics ["invoices"], but not "orders-`},
 	{name: "other group", claim: "outage", flags: []string{"-group=audit"}, mistake: `the service uses the group "audit", not "service-`},
 	{name: "no ID", claim: "outage", flags: bug("drops-id"), mistake: `the latest is "done`},

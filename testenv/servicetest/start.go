@@ -277,11 +277,13 @@ func (s *startup) diagnose(output outputState) error {
 			fmt.Errorf("no output has an ID such as %s; the latest is %q: put {id} into a field that the service keeps, "+
 				"or check its state with -verify and -filters", s.prefix.id(1), output.example))
 	}
+	// A service may collect messages for long. A short Recovery says nothing about the time that it needs to join its group.
+	patience := max(idleFor, s.Recovery/2)
 	if output.anonymous > s.staleRecords {
-		return s.suspect("empty", s.Recovery/2,
+		return s.suspect("empty", patience,
 			fmt.Errorf("no output has an ID such as %s; the latest is %q", s.prefix.id(1), output.example))
 	}
-	return s.suspect("empty", s.Recovery/2,
+	return s.suspect("empty", patience,
 		fmt.Errorf("the output %q is empty: check its name, and whether the service accepts the message %s",
 			s.Out, s.firstMessage()))
 }

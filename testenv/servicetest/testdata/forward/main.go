@@ -34,6 +34,7 @@ var (
 	batch   = flag.Int("batch", 0, "how many messages have to be there before any is written")
 	each    = flag.Duration("each", 0, "how long a message takes")
 	delay   = flag.Duration("delay", 0, "how long the start takes")
+	warmUp  = flag.Duration("warm-up", 0, "how long the first message takes in addition")
 	timed   = flag.Duration("commit-every", 20*time.Second, "the interval of the bug timer-commits")
 	library = flag.String("library", "kgo", "the name under which the client introduces itself to Kafka")
 	schema  = flag.Bool("schema", false, "give Pulsar's consumer a schema")
@@ -108,6 +109,10 @@ func consume(ctx context.Context, poll source, write sink) {
 			commit = func() { commitEarlier(); commitMore() }
 		}
 		time.Sleep(time.Duration(len(messages)) * *each)
+		if len(messages) > 0 {
+			time.Sleep(*warmUp)
+			*warmUp = 0
+		}
 		switch {
 		case len(messages) == 0:
 			continue
