@@ -40,7 +40,7 @@ func TestRareStepsRunIfTheirFilesHaveChanged(t *testing.T) {
 		{name: "a page of the reference", change: "touch docs/reference/gate.md; " + commit, arguments: "changed"},
 		{name: "a page of the manual", change: "touch docs/running.md; " + commit, arguments: "changed", want: "published installed"},
 		{name: "an edit that is not committed", change: "echo >> .ci/bump; ", arguments: "changed", want: "bump"},
-		{name: "a version", change: "touch go.mod; " + commit, arguments: "changed", want: "open_bugs"},
+		{name: "a version", change: "touch go.mod; " + commit, arguments: "changed", want: "exports open_bugs"},
 		{name: "a deleted file", change: "rm .ci/machine; " + commit, arguments: "changed", want: "machines"},
 		{
 			name: "code for macOS in a new place", arguments: "changed", want: "fallbacks",
@@ -49,7 +49,7 @@ func TestRareStepsRunIfTheirFilesHaveChanged(t *testing.T) {
 		{name: "a later base", change: "echo >> .ci/bump; " + commit + "export CI_BASE=HEAD; ", arguments: "changed"},
 		{
 			name: "an unknown base", change: "export CI_BASE=0000000; ", arguments: "changed -machines",
-			want: "readme published installed browser fallbacks bump open_bugs",
+			want: "readme published installed browser fallbacks bump exports open_bugs",
 		},
 		{name: "a step that is named twice", change: "echo >> .ci/bump; ", arguments: "bump lint changed", want: "bump lint"},
 	} {
