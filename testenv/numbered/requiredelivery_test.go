@@ -25,8 +25,9 @@ import (
 )
 
 // survivesEveryFault runs a case on a cluster, which has the restart and the failover that the in-memory broker lacks.
+// It is not parallel: on two CPUs, the other cases starve the JVMs that it starts.
 func survivesEveryFault(t *testing.T, client any, steps func(*testenv.Env)) {
-	t.Parallel()
+	t.Helper()
 	reported := testdouble.Subtest(t, "case", func(d *testdouble.T) { steps(testenv.Incident(d, "", client)) })
 	log := strings.Join(reported.Messages(), "\n")
 	assert.Contains(t, log, "a lost response; latency with a burst of sends; a restart of the broker; a failover; silent connections")
