@@ -31,7 +31,11 @@ func (t *Topic) judgeRepeats(topic *check.Topic) {
 	}
 	if t.spec.ExactlyOnce {
 		once := handledOnce()
-		t.awaitRedeliveries(func() bool { return !topic.Holds(once) })
+		if t.backend.HidesDelivered() {
+			hasDuplicate := func() bool { return !topic.Holds(once) }
+			t.awaitRedeliveries(hasDuplicate)
+			t.awaitRedelivered(hasDuplicate)
+		}
 		t.judgeWith(topic, once, t.signsOfRepeat)
 	}
 }
@@ -76,9 +80,6 @@ func (t *Topic) judgeRewind(topic *check.Topic) bool {
 func (t *Topic) awaitRedeliveries(hasDuplicate func() bool) {
 	t.report.T.Helper()
 	counted := t.owners.Leases.Tally()
-	if !t.backend.HidesDelivered() {
-		return
-	}
 	var horizon time.Time
 	for _, m := range counted.Messages(t.groupName) {
 		horizon = tally.Later(horizon, m.Due)
@@ -93,6 +94,25 @@ func (t *Topic) awaitRedeliveries(hasDuplicate func() bool) {
 		t.owners.Reject("ExactlyOnce cannot be checked while redeliveries of unacknowledged messages are due: " +
 			"shorten their invisible time")
 	}
+}
+
+// awaitRedelivered waits until the consumer has finished with each message that has come again so far, or until a duplicate
+// is found. The links see such a message before the handler does.
+func (t *Topic) awaitRedelivered(hasDuplicate func() bool) {
+	t.report.T.Helper()
+	began := time.Now()
+	hasAny := func(is func(tally.Message) bool) bool {
+		return slices.ContainsFunc(t.owners.Leases.Tally().Messages(t.groupName), is)
+	}
+	isRedelivered := func(m tally.Message) bool { return m.Deliveries > 1 }
+	if !hasAny(isRedelivered) {
+		return
+	}
+	isHeld := func(m tally.Message) bool {
+		return isRedelivered(m) && m.IsOwed && !m.IsForwarded && !m.Delivered.After(began) && time.Now().Before(m.Due)
+	}
+	t.awaitThat(check.ConsumerLimit, func() bool { return hasDuplicate() || !hasAny(isHeld) })
+	t.awaitThat(waits.Settle, hasDuplicate) // A result may follow its acknowledgement.
 }
 
 // steadyRounds is how many further periods must have a repeat before a consumer counts as one that keeps repeating.

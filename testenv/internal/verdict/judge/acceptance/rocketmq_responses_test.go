@@ -32,6 +32,18 @@ func TestRocketMQVerdictsFollowItsResponses(t *testing.T) {
 			says:    patterns("duplicated: ", `AckMessage .*(\n.*){1,2} \d+ got the gRPC status Unavailable`),
 		},
 		row{
+			name:    "the only duplicate takes a second to handle",
+			run:     handlesRedeliverySlowly(false),
+			atFault: "client",
+			says:    patterns("duplicated: "),
+		},
+		row{
+			name:    "the only duplicate is handled after its acknowledgement",
+			run:     handlesRedeliverySlowly(true),
+			atFault: "client",
+			says:    patterns("duplicated: "),
+		},
+		row{
 			name:    "an acknowledgement is applied, and its message dropped",
 			run:     dropsMessageAfterFailedAcknowledgement,
 			atFault: "client",
@@ -102,6 +114,28 @@ func ignoresFailedAcknowledgements(deduplicates bool) func(testing.TB) {
 			_ = m.commit()
 		})
 		env.Inject(r.Fail(testenv.RocketMQRequests("AckMessage"), "UNAVAILABLE").For(time.Second))
+		orders.RequireHandled(45 * time.Second)
+	}
+}
+
+func handlesRedeliverySlowly(acknowledgesFirst bool) func(testing.TB) {
+	return func(t testing.TB) {
+		env, r, orders, config := startInterceptedRocketMQ(t, numbered.Spec{ExactlyOnce: true})
+		seen := map[string]bool{}
+		receive(t, env, config, orders, func(m message) {
+			if acknowledgesFirst {
+				_ = m.commit()
+			}
+			if seen[string(m.value)] {
+				poll.Sleep(env.Context(), time.Second)
+			}
+			seen[string(m.value)] = true
+			orders.Handled(m.value)
+			if !acknowledgesFirst {
+				_ = m.commit()
+			}
+		})
+		env.Inject(r.Fail(testenv.RocketMQRequests("AckMessage").Only(1), "UNAVAILABLE").For(time.Second))
 		orders.RequireHandled(45 * time.Second)
 	}
 }
