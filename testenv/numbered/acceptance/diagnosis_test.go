@@ -83,7 +83,10 @@ func TestFailureOfAFrozenProgramShowsItsState(t *testing.T) {
 		c.env.Inject(c.kafka.Cut().For(time.Second))
 		c.orders.RequireHandled(3 * time.Second)
 	})
-	o.RequireVerdict("not recovered", "has not dialed since the fault")
+	o.RequireVerdict("not recovered", "the client is at fault")
+	// The reason names the missing requests in place of the missing dial once the silence has lasted for some seconds.
+	assert.Regexp(t, `has not (dialed since the fault ended|asked for messages for \d+s)`, o.Attrs["reason"])
+	assert.Contains(t, o.Text(), "no program has dialed the broker since the fault ended")
 	assert.Equal(t, "client", o.Attrs["at_fault"], o.Text())
 	assert.Regexp(t, `call: +goroutine \d+ \[runn.*acceptance.spinForever`, o.Text())
 	assert.Regexp(t, `log: .*ERROR the connection is lost`, o.Text())
