@@ -104,6 +104,15 @@ var orphansChannels = testenv.Combination{
 		"a late error of the old channel removes its successor from the table without closing it",
 }
 
+// Only the push consumer of an unordered group has enough concurrent acknowledgements for this failure.
+var stopsBehindDials = testenv.Combination{
+	Client: "v5.1.4", Versions: ">=v5.1.3", Check: "consumer/closes", Symptom: testenv.Stall, Sometimes: true,
+	Open: "no public report was found",
+	Evidence: "GracefulStop of a busy push consumer does not return within 75 s: " +
+		"it waits for a lock that each pending request holds for a dial of 5 s",
+	Helps: "call GracefulStop on another goroutine, and wait for it with a time limit",
+}
+
 var refusedByNewProxy = testenv.Combination{
 	Client: "v5.1.4", Versions: ">=v5.1.3", Check: "consumer/resumes", Symptom: testenv.Stall,
 	Open: "https://github.com/apache/rocketmq-clients/issues/1137",
@@ -116,6 +125,7 @@ func TestRocketMQClients(t *testing.T) {
 	t.Parallel()
 	c := official()
 	c.Features, c.API = officialFeatures, officialWithAPI().API
+	c.KnownBad["close-during-outage"] = []testenv.Combination{stopsBehindDials}
 	rocketmqtest.Test(t, c)
 }
 

@@ -40,12 +40,12 @@
         Replace the producer after a send has failed with `DeadlineExceeded`.
 
     - title: GracefulStop waits 5 s for each pending request while the proxy is unreachable
-      cases: [rocketmqproxy/stop-during-outage]
+      cases: [rocketmqproxy/stop-during-outage, rocketmqtest/close-during-outage/rocketmq-clients]
       impact: delay
       description: >-
         While the proxy is unreachable, concurrent sends or acknowledgements dial it one after another, for 5 s each.
         `GracefulStop` sends a request too, and waits for its turn. A producer with 20 pending sends does not stop
-        within 15 s, and a busy push consumer can take a minute.
+        within 15 s, and a busy push consumer can take more than 75 s.
       cause:
         function: (*defaultClientManager).getRpcClient
         file: golang/client_manager.go
