@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -267,14 +268,20 @@ var expectations = []expectation{
 	{name: "RocketMQ, in order", broker: "rocketmq", claim: "outage", adjust: func(s *Service) { s.Ordered = true }, full: true},
 }
 
-// TestEachServiceGetsItsVerdict runs all variants concurrently, so that they share a broker.
+// TestEachServiceGetsItsVerdict runs the variants concurrently, so that they share a broker. All of them at once would delay
+// the machine's timers so much that a service's pauses between its retries could not be measured.
 func TestEachServiceGetsItsVerdict(t *testing.T) {
 	tier.Harness(t)
+	slots := make(chan struct{}, 8*runtime.GOMAXPROCS(0))
 	var running sync.WaitGroup
 	defer running.Wait()
 	for _, e := range expectations {
 		if !e.full || full() {
-			running.Go(func() { t.Run(e.name, e.test) })
+			slots <- struct{}{}
+			running.Go(func() {
+				defer func() { <-slots }()
+				t.Run(e.name, e.test)
+			})
 		}
 	}
 }
