@@ -17,6 +17,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/brokerfault/brokerfault/internal/testdouble"
 	"github.com/brokerfault/brokerfault/internal/tier"
@@ -272,18 +273,17 @@ var expectations = []expectation{
 // the machine's timers so much that a service's pauses between its retries could not be measured.
 func TestEachServiceGetsItsVerdict(t *testing.T) {
 	tier.Harness(t)
-	slots := make(chan struct{}, 8*runtime.GOMAXPROCS(0))
-	var running sync.WaitGroup
-	defer running.Wait()
+	var running errgroup.Group
+	running.SetLimit(8 * runtime.GOMAXPROCS(0))
 	for _, e := range expectations {
 		if !e.full || full() {
-			slots <- struct{}{}
-			running.Go(func() {
-				defer func() { <-slots }()
+			running.Go(func() error {
 				t.Run(e.name, e.test)
+				return nil
 			})
 		}
 	}
+	_ = running.Wait() // The subtests report their own failures.
 }
 
 var citedMessage = regexp.MustCompile(`message:? +#(\d+)(?: \(|,)`)
