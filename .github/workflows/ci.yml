@@ -168,7 +168,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        step: [cases, suites, harness, judge, numbered]
+        step: [cases, suites, services, harness, judge, numbered]
     steps:
       - uses: actions/checkout@v7
       - uses: ./.github/actions/setup
