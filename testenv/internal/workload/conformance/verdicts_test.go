@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv"
@@ -52,6 +53,27 @@ func TestSlowClientPassesWithinItsLimit(t *testing.T) {
 		require.Len(t, o.recoveries(t), 2)
 		require.Contains(t, o.String(), "count against the limit")
 	}
+}
+
+func TestSlowConsumerMayHandleWhatWasSentDuringItsWait(t *testing.T) {
+	t.Setenv("BROKERFAULT_SCALE", "1")
+	resume := engine.ResumeWithin(engine.Sending(15*time.Second), engine.Consuming(15*time.Second))
+	claim := own("", engine.Either, 0, start, engine.Cut, engine.Last(time.Second), engine.Heal, resume)
+	for _, each := range []time.Duration{3 * time.Second, 4 * time.Second, 5 * time.Second} {
+		// After its pause, the consumer fetches the new records at once, and handles one partition after another.
+		o := test(t, claim, memory.Options{HandlerTime: each, ConsumerPause: 2 * time.Second})
+		assert.Contains(t, o.String(), "recovered "+sameConsumer, "%v for each record", each)
+
+		late := test(t, claim, memory.Options{HandlerTime: each, ConsumerPause: 18 * time.Second})
+		assert.Contains(t, late.violated(t), "consumer/resumes", "%v", late)
+	}
+}
+
+func TestFlowOfOtherPartitionsDoesNotExtendTheLimitOfAStalledOne(t *testing.T) {
+	t.Setenv("BROKERFAULT_SCALE", "1")
+	claim := own("", engine.Either, 0, start, engine.AddPartitions, engine.ResumeWithin(engine.Consuming(15*time.Second)))
+	o := test(t, claim, memory.Options{Bug: memory.NeverRefreshes})
+	require.Contains(t, o.Attrs()["reason"], "it has not resumed within 15s", "%v", o)
 }
 
 func TestPartThatFollowsAKnownStallGetsItsWholeLimit(t *testing.T) {

@@ -149,6 +149,28 @@ func (g *Group) Unhandled() func() int {
 	}
 }
 
+// handledOfNextFetch returns a function that counts the handled records among those that are sent from now on, until the
+// group has handled one of them. One fetch can return them all, and a consumer may handle them in any order.
+func (g *Group) handledOfNextFetch() func() int {
+	earlier := g.Topic.History.Query((*history.State).All)
+	last := earlier.Last()
+	hasBegun := false
+	return func() int {
+		return g.Topic.History.Query(func(s *history.State) (handled int) {
+			if !hasBegun {
+				last = s.All().Last()
+			}
+			for id := earlier.Last() + 1; id <= last; id++ {
+				if s.Record(id).Handled != 0 {
+					handled++
+				}
+			}
+			hasBegun = handled > 0
+			return handled
+		})
+	}
+}
+
 // An append longer than slowAppend has kept the consumer waiting.
 const slowAppend = 5 * time.Second
 
@@ -156,8 +178,22 @@ const slowAppend = 5 * time.Second
 func (g *Group) Consumes() Goal { return g.ConsumesFirst(g.Topic.Partitions()) }
 
 // ConsumesFirst is Consumes for the first few partitions. The reference client appends the records, because the
-// client's partitioner may leave partitions out.
+// client's partitioner may leave partitions out. Handling an earlier record or one of the next fetch is progress.
+// Later records do not count, because they would hide a stalled partition.
 func (g *Group) ConsumesFirst(partitions int) Goal {
+	handled := g.handledOfNextFetch()
+	markers := g.handlesMarkers(partitions)
+	return func(ctx context.Context) (int, error) {
+		left, err := markers(ctx)
+		if err == nil {
+			return 0, nil
+		}
+		return left - handled(), err
+	}
+}
+
+// handlesMarkers returns the goal of ConsumesFirst, with only the earlier records as its remaining work.
+func (g *Group) handlesMarkers(partitions int) Goal {
 	var appended time.Time
 	markers := make([][]history.ID, partitions)
 	unhandled := g.Unhandled()

@@ -62,7 +62,7 @@ func deref(err *error) error {
 	return *err
 }
 
-// Goal returns nil once it is reached. Until then, left measures the remaining work.
+// Goal returns nil once it is reached. Until then, left falls as the client makes progress, and may become negative.
 type Goal = func(ctx context.Context) (left int, err error)
 
 // Closed returns the goal that a channel is closed.
