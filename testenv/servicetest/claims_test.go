@@ -269,8 +269,8 @@ var expectations = []expectation{
 	{name: "RocketMQ, in order", broker: "rocketmq", claim: "outage", adjust: func(s *Service) { s.Ordered = true }, full: true},
 }
 
-// TestEachServiceGetsItsVerdict runs the variants concurrently, so that they share a broker. All of them at once would delay
-// the machine's timers so much that a service's pauses between its retries could not be measured.
+// TestEachServiceGetsItsVerdict runs the variants concurrently, so that they share a broker. It limits their number, because
+// a service's pauses between its retries cannot be measured on an overloaded machine.
 func TestEachServiceGetsItsVerdict(t *testing.T) {
 	tier.Harness(t)
 	var running errgroup.Group

@@ -21,7 +21,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/report"
 )
 
-// Goal returns nil once it is reached. Until then, left measures the remaining work.
+// Goal is what a wait polls; see [workload.Goal].
 type Goal = workload.Goal
 
 // wait gives a client time to reach a goal. The same clock decides the wait and gives the reported recovery time. It
